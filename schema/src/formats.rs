@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
+use crate::documents::placement::ComponentPlacement;
 use crate::features::{Feature, Features};
 
 pub mod v1;
@@ -39,5 +40,17 @@ impl<T: Serialize + JsonSchema> Serialize for Formatted<T> {
                 v1::convert(message).map_err(serde::ser::Error::custom)?.serialize(serializer)
             }
         }
+    }
+}
+
+impl ComponentPlacement {
+    /// Returns the form for the log and the deploy branch, which leads of all versions read.
+    pub fn into_stored(self) -> Self {
+        // Leads of version 1 refuse a placement that names claims.
+        v1::write_filters(Self { data: Vec::new(), ..self })
+    }
+
+    pub fn from_stored(stored: &Self) -> Self {
+        v1::read_filters(stored.clone())
     }
 }

@@ -1,6 +1,7 @@
 //! Compresses JSON once for all readers.
 //!
 //! A response is one gzip file. Its lines are compressed apart from each other, so that all responses can send the same bytes.
+//! A compressing middleware such as that of tower-http would repeat the work for each reader, in the threads that answer agents.
 
 use std::sync::Arc;
 

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use qonnect_schema::documents::placement::{Candidate, ComponentPlacement, PlacementSpec};
 use qonnect_schema::documents::snapshot::Brake;
 use qonnect_schema::documents::waiting::WaitsFor;
-use qonnect_schema::formats::v1;
 use qonnect_schema::revision::ApplicationSource;
 use qonnect_schema::{ComponentRef, Placement, layout};
 
@@ -131,6 +130,5 @@ pub(super) fn shortened(progress: Progress) -> ComponentPlacement {
     runners_up.truncate(RUNNERS_UP_MAX);
     refused.truncate(REFUSED_MAX);
     runners_up.append(&mut refused);
-    // Leads of version 1 refuse a placement that names claims.
-    v1::write_filters(ComponentPlacement { others: runners_up, data: Vec::new(), ..progress.placement })
+    ComponentPlacement { others: runners_up, ..progress.placement }.into_stored()
 }

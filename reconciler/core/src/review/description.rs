@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use qonnect_schema::documents::fleet::Branches;
-use qonnect_schema::formats::v1;
+use qonnect_schema::documents::placement::ComponentPlacement;
 use qonnect_schema::layout;
 
 use crate::decision::{ChangeKind, Draft, PlacementChange, words};
@@ -63,7 +63,7 @@ fn why(draft: &Draft, change: &PlacementChange) -> String {
     let placed = decided.and_then(|placement| placement.spec.components.get(&change.component));
     match (placed, decided) {
         (Some(placed), Some(placement)) => {
-            placement::reason(&v1::read_filters(placed.clone()), placement.spec.strategy, from)
+            placement::reason(&ComponentPlacement::from_stored(placed), placement.spec.strategy, from)
         }
         _ => String::new(),
     }

@@ -227,7 +227,6 @@ impl Refused<'_> {
 #[cfg(test)]
 mod tests {
     use qonnect_schema::documents::placement::{Candidate, ComponentPlacement};
-    use qonnect_schema::formats::v1;
 
     use super::*;
 
@@ -236,9 +235,9 @@ mod tests {
         for refused in [Refused::Data { home: "a" }, Refused::Caution(&Caution::RunningJob)] {
             let other = Candidate { cluster: "b".into(), score: None, refused: Some(refused.refusal()) };
             let placement = ComponentPlacement { others: vec![other], ..Default::default() };
-            let stored = v1::write_filters(placement.clone());
+            let stored = placement.clone().into_stored();
             assert_eq!(stored.others[0].refused.as_ref().unwrap().filter, Filter::Colocation);
-            assert_eq!(v1::read_filters(stored), placement);
+            assert_eq!(ComponentPlacement::from_stored(&stored), placement);
         }
     }
 }

@@ -7,7 +7,6 @@ use qonnect_core::placement;
 use qonnect_schema::api::ClusterView;
 use qonnect_schema::documents::placement::{ComponentPlacement, MovePhase};
 use qonnect_schema::documents::snapshot::ClusterStatus;
-use qonnect_schema::formats::v1;
 use qonnect_schema::layout::{self, label};
 use qonnect_schema::{Placement, Snapshot};
 use serde_json::{Value, json};
@@ -40,8 +39,10 @@ fn decisions(placed: &ComponentPlacement, placement: &Placement) -> Vec<Value> {
     let decision =
         |cluster: &str, reason: String| json!({"clusterProfileRef": {"name": cluster}, "reason": reason});
     let Some(to) = placed.cluster.as_deref() else { return Vec::new() };
-    let here =
-        decision(to, placement::reason(&v1::read_filters(placed.clone()), placement.spec.strategy, None));
+    let here = decision(
+        to,
+        placement::reason(&ComponentPlacement::from_stored(placed), placement.spec.strategy, None),
+    );
     match &placed.moving {
         None => vec![here],
         // This component must not run twice. Until the old copy has stopped, it belongs to no cluster.
