@@ -25,9 +25,9 @@ demo: ## Run the demo on this machine; ARGS="--exit" ends it after the last step
 BINDIR ?= $(or $(CARGO_HOME),$(HOME)/.cargo)/bin
 
 install: ## Build both programs, and copy them to ~/.cargo/bin; BINDIR=folder names another one
-	$(CARGO) build --release --locked -p qonnect -p qonnect-agent
+	$(CARGO) build --profile local --locked -p qonnect -p qonnect-agent
 	mkdir -p "$(BINDIR)"
-	install target/release/qonnect target/release/qonnect-agent "$(BINDIR)"
+	install target/local/qonnect target/local/qonnect-agent "$(BINDIR)"
 
 test: $(if $(filter $(INSTALLED),$(CLASSES)),setup) ## Run the checks and tests that need no root; CLASSES="planning tidy" selects classes
 	$(CARGO) fmt --all --check
