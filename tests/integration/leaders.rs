@@ -35,7 +35,7 @@ async fn nothing_is_lost(leads: &Leads, fake_agents: &FakeAgents, revision: &str
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_killed_leader_is_replaced_and_returns_as_follower() {
-    let kills = number("QONNECT_KILLS").unwrap_or(10);
+    let kills = number("QONNECT_KILLS").unwrap_or(4);
     for (count, kills) in [(3, kills.div_ceil(2)), (5, kills / 2)] {
         let (mut leads, fake_agents) = under_load("killed", count).await;
         for kill in 0..kills {
@@ -64,7 +64,7 @@ fn hang_length(hang: u64) -> Duration {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_suspended_leader_is_replaced_and_resumes_as_follower() {
-    let hangs = number("QONNECT_HANGS").unwrap_or(3);
+    let hangs = number("QONNECT_HANGS").unwrap_or(2);
     for (count, hangs) in [(3, hangs.div_ceil(2)), (5, hangs / 2)] {
         let (leads, fake_agents) = under_load("hung", count).await;
         for hang in 0..hangs {

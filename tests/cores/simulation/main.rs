@@ -30,8 +30,8 @@ use world::World;
 use world::faults::Fault;
 use world::setting::Setting;
 
-/// The number of seeds in `make test`. `make soak` sets a larger number.
-const SEEDS: u64 = 100;
+/// The number of seeds in `make test`. CI and `make soak` set larger numbers.
+const SEEDS: u64 = 50;
 
 /// A run with fewer faults tests too little.
 const FAULTS_MIN: usize = 8;

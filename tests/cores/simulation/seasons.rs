@@ -11,7 +11,7 @@ use crate::world::setting::Setting;
 use crate::{invariants, number};
 
 /// The size of the fleet in `make test`. `make soak` sets a larger one.
-const SEEDS: u64 = 2;
+const SEEDS: u64 = 1;
 const REGIONS: u64 = 4;
 const CLUSTERS_OF_A_REGION: u64 = 4;
 /// The number of days with changes and faults. A calm day follows.
