@@ -144,13 +144,14 @@ async fn new_leads_go_on_from_a_backup_after_all_disks_were_lost() {
     let commits = leads.verify_history();
 
     lose_all_disks(&mut leads).await;
+    // A Service of Kubernetes passes the restore only to leads that are ready.
+    for name in leads.names() {
+        leads.ready(&name).await;
+    }
     refuse_wrong_files(&leads, &file).await;
     assert_eq!(leads.verify_history(), commits, "nothing is published onto the branch of the lost group");
     let restored = qonnect(&leads, &["restore", file.to_str().unwrap()]);
     assert!(said(&restored).contains("era 1 begins"), "{}\n{}", said(&restored), leads.tails());
-    for name in leads.names() {
-        leads.ready(&name).await;
-    }
 
     wait_for("the placements of the branch", PATIENCE, async || {
         let after = snapshot(&leads).await?;
@@ -158,6 +159,9 @@ async fn new_leads_go_on_from_a_backup_after_all_disks_were_lost() {
         if before.placements.keys().all(same) { Ok(()) } else { Err(leads.tails()) }
     })
     .await;
+    for name in leads.names() {
+        leads.ready(&name).await;
+    }
     let after = snapshot(&leads).await.unwrap();
     assert_eq!(after.finished, before.finished);
     assert_eq!(after.clusters["edge-cost"].asked, before.clusters["edge-cost"].asked);

@@ -132,8 +132,10 @@ pub(super) async fn healthz() -> &'static str {
     "ok\n"
 }
 
-/// Reports ready if this lead can serve agents: it reaches the leader, has read the spec branch, and may publish. The leader has
-/// to have opened its epoch.
+/// Reports ready if this lead can serve agents: it reaches the leader and has read the spec branch. The leader has to have opened its
+/// epoch.
+///
+/// A lead that waits for a restore is ready, too, although it has no revision: a Service would not pass the restore on otherwise.
 pub(super) async fn readyz(State(shared): State<Arc<Shared>>) -> Result<&'static str, HttpProblem> {
     shared.check_leader()?;
     if shared.parts.consensus.is_wrong() {
@@ -146,11 +148,10 @@ pub(super) async fn readyz(State(shared): State<Arc<Shared>>) -> Result<&'static
     {
         return Err(HttpProblem::not_ready("this lead leads but has not opened its epoch yet"));
     }
-    if let Some(origin) = &shared.knowledge().blocked {
-        return Err(HttpProblem::not_ready(format!(
-            "the deploy branch belongs to the group {}, and nothing is published; the event BranchOfOthers says more",
-            origin.group
-        )));
+    if shared.knowledge().blocked.is_some() {
+        return Ok(
+            "waits for `qonnect restore` or `qonnect raft recover`; the event BranchOfOthers says more\n",
+        );
     }
     shared.require_revision().map(|_| "ok\n")
 }
