@@ -42,7 +42,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The leads could not read the spec branch in the last hour.
-          description: New commits may have no effect. `qonnect get events` shows the error. Check the Git host, and the Secret with the access to it.
+          description: >-
+            New commits may have no effect, and nothing fails over while Git is down. `qonnect get events` shows the error. Check the Git host, and
+            the Secret with the access to it.
       - alert: QonnectPublishFailing
         # True if the last failure is newer than the last success. Events count what has happened, not what holds.
         expr: >-
@@ -70,6 +72,16 @@ groups:
           description: >-
             Their agents are silent, and their components move to other clusters where that is possible. `qonnect get clusters` names them. Look at the
             network and the nodes of the cluster, then at the pod of its agent.
+      - alert: QonnectFailoverBlocked
+        # The number of failures stays until the next success, so only its growth shows that the leader still tries.
+        expr: max(qonnect_clusters{LEADS,status="lost"}) > 0 and max(delta(qonnect_lead_publish_failures{LEADS}[3m])) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} clusters are lost, and nothing fails over because the leads cannot push to Git."
+          description: >-
+            Their components start elsewhere only after a push to the deploy branch. Bring the Git host back, and the leads go on by themselves.
+            `qonnect get events` shows the error.
       - alert: QonnectMovesFrozen
         expr: max(qonnect_brake_engaged{LEADS}) > 0
         labels: {severity: critical}

@@ -37,3 +37,15 @@ tests:
       - eval_time: 15m
         alertname: QonnectNoLeader
         exp_alerts: [{exp_labels: {severity: critical}}]
+  - name: failover is blocked while a cluster is lost and pushes go on failing
+    interval: 1m
+    input_series:
+      - {series: 'qonnect_clusters{namespace="qonnect",service="qonnect-leads",pod="a",status="lost"}', values: 0x9 1x30}
+      - {series: 'qonnect_lead_publish_failures{namespace="qonnect",service="qonnect-leads",pod="a"}', values: 0+2x20 40x20}
+      - {series: 'qonnect_lead_publish_failures{namespace="qonnect",service="qonnect-leads",pod="b"}', values: 0x40}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: QonnectFailoverBlocked}
+      - eval_time: 12m
+        alertname: QonnectFailoverBlocked
+        exp_alerts: [{exp_labels: {severity: critical}}]
+      - {eval_time: 25m, alertname: QonnectFailoverBlocked}
