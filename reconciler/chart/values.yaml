@@ -70,8 +70,16 @@ service:
 persistence:
   # -- Size of the volume of each lead
   size: 2Gi
-  # -- Default: the default class of the cluster
+  # -- Default: the default class of the cluster. Required if it has none, like new clusters of EKS.
   storageClassName: ""
+
+backups:
+  # -- A claim of yours, to which all leads write [backups](#backups). Default: no backups.
+  claimName: ""
+  # -- Time between two backups
+  every: 1h
+  # -- How many backups of each lead stay
+  keep: 48
 
 resources:
   # -- See [Resources](../docs/leads.md#resources)
@@ -124,6 +132,14 @@ nodeSelector: {}
 tolerations: []
 # -- Priority of the pods
 priorityClassName: ""
+# -- Security context of the pods. Default: `restricted`, with 65532 as user, group and `fsGroup`. [OpenShift](#openshift) needs a change.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
 
 # -- Labels of all objects
 commonLabels: {}
@@ -131,7 +147,7 @@ commonLabels: {}
 podAnnotations: {}
 # -- Labels of the pods
 podLabels: {}
-# -- Environment variables, such as `[{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://collector:4318"}]`
+# -- Environment variables, such as `[{name: HTTPS_PROXY, value: "http://proxy:3128"}]`
 extraEnv: []
 # -- Replaces the name of the chart in labels and names
 nameOverride: ""

@@ -23,8 +23,8 @@
 {{- end }}
 {{- $config := dict
   "data" "/var/lib/qonnect"
-  "listen" "0.0.0.0:7480"
-  "peerListen" "0.0.0.0:7481"
+  "listen" "[::]:7480"
+  "peerListen" "[::]:7481"
   "peers" $peers
   "repository" $repository }}
 {{- if .Values.tls.authoritySecretName }}
@@ -39,6 +39,9 @@
 {{- end }}
 {{- if .Values.tokens.secretName }}
 {{- $_ := set $config "tokens" (printf "%s/tokens/tokens" $secrets) }}
+{{- end }}
+{{- if (.Values.backups).claimName }}
+{{- $_ := set $config "backups" (merge (dict "folder" "/var/lib/qonnect-backups/${name}") (pick .Values.backups "every" "keep")) }}
 {{- end }}
 {{- mergeOverwrite $config (deepCopy .Values.config) | toYaml }}
 {{- end }}
@@ -59,4 +62,11 @@ authority: {{ . }}
 {{- range .Values.extraSecrets }}
 {{ . }}: {{ . }}
 {{- end }}
+{{- end }}
+
+{{/* The security context of all pods. After `helm upgrade --reuse-values` from a chart without this value, the defaults of values.yaml are missing. */}}
+{{- define "qonnect.podSecurityContext" -}}
+{{- $before := dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 "fsGroupChangePolicy" "OnRootMismatch"
+  "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- .Values.podSecurityContext | default $before | toYaml }}
 {{- end }}

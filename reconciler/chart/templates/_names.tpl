@@ -58,6 +58,15 @@ labels:
 {{ if or .Values.tls.secretName .Values.tls.certManager.enabled (not .Values.tls.authoritySecretName) }}true{{ end }}
 {{- end }}
 
+{{/* The Secret and the key with the authority that has signed the certificate of the leads. */}}
+{{- define "qonnect.authority" -}}
+{{- if include "qonnect.hasCertificate" . -}}
+{name: {{ include "qonnect.tlsSecret" . }}, key: ca.crt}
+{{- else -}}
+{name: {{ .Values.tls.authoritySecretName }}, key: tls.crt}
+{{- end }}
+{{- end }}
+
 {{- define "qonnect.readerSecret" -}}
 {{ .Values.metrics.readerSecretName | default (printf "%s-reader" (include "qonnect.fullname" .)) }}
 {{- end }}

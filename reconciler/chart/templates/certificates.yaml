@@ -65,6 +65,8 @@ metadata:
 spec:
   secretName: {{ $name }}-{{ $client }}
   dnsNames: [{{ $identity }}.qonnect.internal]
+  # People copy these certificates, and cert-manager does not renew the copies.
+  duration: 8760h
   usages: [digital signature, client auth]
   privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Always}
   issuerRef:

@@ -17,7 +17,7 @@ spec:
       interval: {{ .serviceMonitor.interval }}
       tlsConfig:
         serverName: {{ $name }}.{{ $.Release.Namespace }}.svc
-        ca: {secret: {name: {{ include "qonnect.tlsSecret" $ }}, key: ca.crt}}
+        ca: {secret: {{ include "qonnect.authority" $ }}}
         cert: {secret: {name: {{ include "qonnect.readerSecret" $ }}, key: tls.crt}}
         keySecret: {name: {{ include "qonnect.readerSecret" $ }}, key: tls.key}
 ---

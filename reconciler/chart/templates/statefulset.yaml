@@ -31,12 +31,7 @@ spec:
       # before-stop.sh uses most of this time if another lead is not ready.
       terminationGracePeriodSeconds: 300
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        {{- include "qonnect.podSecurityContext" . | nindent 8 }}
       containers:
         - name: lead
           image: {{ include "qonnect.image" . | quote }}
@@ -81,12 +76,18 @@ spec:
             - {name: config, mountPath: /etc/qonnect, readOnly: true}
             - {name: data, mountPath: /var/lib/qonnect}
             - {name: tmp, mountPath: /tmp}
+            {{- if (.Values.backups).claimName }}
+            - {name: backups, mountPath: /var/lib/qonnect-backups}
+            {{- end }}
             {{- range $file, $secret := include "qonnect.secrets" . | fromYaml }}
             - {name: secret-{{ $file | replace "." "-" }}, mountPath: /etc/qonnect-secrets/{{ $file }}, readOnly: true}
             {{- end }}
       volumes:
         - {name: config, configMap: {name: {{ $name }}}}
         - {name: tmp, emptyDir: {}}
+        {{- with (.Values.backups).claimName }}
+        - {name: backups, persistentVolumeClaim: {claimName: {{ quote . }}}}
+        {{- end }}
         {{- range $file, $secret := include "qonnect.secrets" . | fromYaml }}
         - {name: secret-{{ $file | replace "." "-" }}, secret: {secretName: {{ $secret }}, defaultMode: 0440}}
         {{- end }}

@@ -11,9 +11,7 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   securityContext:
-    runAsNonRoot: true
-    runAsUser: 65532
-    seccompProfile: {type: RuntimeDefault}
+    {{- include "qonnect.podSecurityContext" . | nindent 4 }}
   {{- with .Values.imagePullSecrets }}
   imagePullSecrets:
     {{- toYaml . | nindent 4 }}
@@ -29,7 +27,8 @@ spec:
           answer=$(printf 'GET /readyz HTTP/1.0\r\nHost: %s\r\n\r\n' "$host" | timeout 20 openssl s_client -quiet \
               -connect "$host:{{ .Values.service.port }}" -CAfile /tls/ca.crt -verify_hostname "$host" -verify_return_error 2>&1)
           echo "$answer"
-          echo "$answer" | grep -q '^HTTP/1.. 200'
+          # Leads that wait for a restore answer 200, too, with another text.
+          echo "$answer" | grep -qx ok
       resources:
         requests: {cpu: 10m, memory: 16Mi}
         limits: {memory: 64Mi}
@@ -42,10 +41,6 @@ spec:
   volumes:
     - name: tls
       secret:
-        {{- if include "qonnect.hasCertificate" . }}
-        secretName: {{ include "qonnect.tlsSecret" . }}
-        items: [{key: ca.crt, path: ca.crt}]
-        {{- else }}
-        secretName: {{ .Values.tls.authoritySecretName }}
-        items: [{key: tls.crt, path: ca.crt}]
-        {{- end }}
+        {{- $authority := include "qonnect.authority" . | fromYaml }}
+        secretName: {{ $authority.name }}
+        items: [{key: {{ $authority.key }}, path: ca.crt}]

@@ -15,6 +15,7 @@ service:
   loadBalancerSourceRanges: [10.0.0.0/8]
   annotations: {example.org/pool: leads}
 persistence: {size: 10Gi, storageClassName: fast}
+backups: {claimName: qonnect-backups, every: 30m, keep: 96}
 logs: {format: json, level: debug}
 networkPolicy: {from: [{ipBlock: {cidr: 10.0.0.0/8}}]}
 metrics:
@@ -31,5 +32,5 @@ priorityClassName: system-cluster-critical
 commonLabels: {team: platform}
 podAnnotations: {example.org/note: leads}
 podLabels: {example.org/zone: a}
-extraEnv: [{name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "http://collector:4318"}]
+extraEnv: [{name: HTTPS_PROXY, value: "http://proxy:3128"}]
 fullnameOverride: fleet
