@@ -4,6 +4,7 @@ use std::process::Command;
 
 use qonnect_tests::folder::{self, repository};
 use qonnect_tests::git::Checkout;
+use qonnect_tests::leads::Leads;
 use qonnect_tests::process::run_command;
 use qonnect_tests::programs;
 use qonnect_tests::workflow::{Forge, Runner, TOKEN};
@@ -74,6 +75,30 @@ async fn without_permission_to_comment_the_plan_is_in_the_summary() {
     assert!(!job.log.contains("ghs_of_a_fork"), "{}", job.log);
     assert!(job.summary.contains("| remove | bookinfo/productpage |"), "{}", job.summary);
     assert_eq!(forge.ours().len(), 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn errors_of_github_neither_lose_the_comment_nor_double_it() {
+    let (checkout, forge) = (on_a_branch(), Forge::failing_once(&["GET", "POST"]).await);
+    let job = Runner::on_pull_request(checkout.folder(), &forge.url, TOKEN).run(&[]);
+    assert_eq!((job.failed.as_deref(), forge.ours().len()), (None, 1), "{}", job.log);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_snapshot_can_come_from_leads_with_their_own_authority() {
+    let mut leads = Leads::authenticating("action", 1, &["fog"]);
+    leads.start_all().await;
+    let [authority, certificate, key] = ["ca.pem", "reader.pem", "reader.key"]
+        .map(|file| std::fs::read_to_string(leads.certs().join(file)).unwrap());
+    let (checkout, lead) = (on_a_branch(), leads.url("lead-1"));
+    let job = Runner::on_pull_request(checkout.folder(), "", TOKEN).run(&[
+        ("snapshot", lead.as_str()),
+        ("snapshot-authority", authority.as_str()),
+        ("snapshot-certificate", certificate.as_str()),
+        ("snapshot-key", key.as_str()),
+        ("comment", "false"),
+    ]);
+    assert_eq!(job.failed, None, "{}", job.log);
 }
 
 #[test]

@@ -15,6 +15,15 @@ inputs:
   snapshot-token:
     description: The token of a reader, where a lead is asked.
     default: ""
+  snapshot-authority:
+    description: The certificate of the authority that has signed those of the leads, as PEM.
+    default: ""
+  snapshot-certificate:
+    description: The certificate of a reader as PEM, instead of a token.
+    default: ""
+  snapshot-key:
+    description: The private key of that certificate, as PEM.
+    default: ""
   comment:
     description: "`false` leaves the plan in the summary of the job alone."
     default: "true"
@@ -47,6 +56,9 @@ runs:
         REPOSITORY_PATH: ${{ inputs.path }}
         SNAPSHOT: ${{ inputs.snapshot }}
         SNAPSHOT_TOKEN: ${{ inputs.snapshot-token }}
+        SNAPSHOT_AUTHORITY: ${{ inputs.snapshot-authority }}
+        SNAPSHOT_CERTIFICATE: ${{ inputs.snapshot-certificate }}
+        SNAPSHOT_KEY: ${{ inputs.snapshot-key }}
         BASE: ${{ github.base_ref }}
       run: '"$GITHUB_ACTION_PATH/plan.sh"'
     - name: Comment

@@ -12,11 +12,17 @@ trap 'rm -rf "$work"' EXIT
 
 # METHOD PATH [BODY]: prints the answer. The token is in no argument, which others on the machine could read.
 ask() {
-    local options=(--silent --show-error --fail-with-body --max-time 30 --retry 3 --request "$1")
+    # curl empties a file before it tries again, but cannot take back what it has printed.
+    local status=0 options=(--silent --show-error --fail-with-body --max-time 30 --output "$work/last" --request "$1")
+    : >"$work/last"
+    # A POST that has failed may still have made its comment.
+    [ "$1" = POST ] || options+=(--retry 3)
     [ $# -lt 3 ] || options+=(--header 'Content-Type: application/json' --data-binary "@$3")
     printf 'header = "Authorization: Bearer %s"\n' "$TOKEN" | curl --config - "${options[@]}" \
         --header 'Accept: application/vnd.github+json' --header 'X-GitHub-Api-Version: 2022-11-28' \
-        "$GITHUB_API_URL/repos/$GITHUB_REPOSITORY/$2"
+        "$GITHUB_API_URL/repos/$GITHUB_REPOSITORY/$2" || status=$?
+    cat "$work/last"
+    return "$status"
 }
 
 # The number of our comment, if there is one. A stranger could write one with the same marker, and change the plan in it.

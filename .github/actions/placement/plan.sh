@@ -4,12 +4,20 @@ set -euo pipefail
 
 options=(--base "$BASE" --output markdown)
 [ -z "$SNAPSHOT" ] || options+=(--snapshot "$SNAPSHOT")
-if [ -n "$SNAPSHOT_TOKEN" ]; then
-    token=$RUNNER_TEMP/qonnect-token
-    trap 'rm -f "$token"' EXIT
-    (umask 077 && printf '%s' "$SNAPSHOT_TOKEN" >"$token")
-    options+=(--token-file "$token")
-fi
+
+# Only the user of the job can read this folder.
+files=$(mktemp -d "$RUNNER_TEMP/qonnect.XXXXXX")
+trap 'rm -rf "$files"' EXIT
+# FLAG TEXT: passes the text as a file, unless it is empty.
+pass() {
+    [ -n "$2" ] || return 0
+    printf '%s' "$2" >"$files/$1"
+    options+=("--$1" "$files/$1")
+}
+pass token-file "$SNAPSHOT_TOKEN"
+pass authority "$SNAPSHOT_AUTHORITY"
+pass certificate "$SNAPSHOT_CERTIFICATE"
+pass key "$SNAPSHOT_KEY"
 
 status=0
 qonnect plan "${options[@]}" -- "$REPOSITORY_PATH" >"$RUNNER_TEMP/plan.md" || status=$?

@@ -1,9 +1,12 @@
 //! The comments of a pull request, as the REST API of GitHub serves them.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
-use axum::extract::{Path, Query, State};
+use axum::extract::{Path, Query, Request, State};
 use axum::http::{HeaderMap, StatusCode};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, patch};
 use axum::{Json, Router};
 use serde::Deserialize;
@@ -14,6 +17,7 @@ pub const TOKEN: &str = "ghs_of_the_job";
 const OTHERS: u64 = 100;
 
 type Comments = Arc<Mutex<Vec<(u64, String)>>>;
+type Methods = Arc<Mutex<BTreeSet<String>>>;
 
 #[derive(Debug, Clone)]
 pub struct Forge {
@@ -35,11 +39,18 @@ struct Body {
 impl Forge {
     /// Starts the server, with a pull request that already has many comments.
     pub async fn start() -> Self {
+        Self::failing_once(&[]).await
+    }
+
+    /// Starts a server that carries out the first request with each of these methods, but answers it with an error.
+    pub async fn failing_once(methods: &[&str]) -> Self {
+        let methods: Methods = Arc::new(Mutex::new(methods.iter().map(|name| (*name).to_owned()).collect()));
         let comments: Comments =
             Arc::new(Mutex::new((1..=OTHERS).map(|id| (id, "I see.".to_owned())).collect()));
         let routes = Router::new()
             .route("/repos/octo/fleet/issues/7/comments", get(list).post(create))
             .route("/repos/octo/fleet/issues/comments/{id}", patch(edit))
+            .layer(from_fn_with_state(methods, fail_once))
             .with_state(comments.clone());
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("loopback has a free port");
         let url = format!("http://{}", listener.local_addr().expect("it is bound"));
@@ -52,6 +63,13 @@ impl Forge {
         let comments = self.comments.lock().expect("no thread panics while it holds the lock");
         comments.iter().skip(OTHERS as usize).map(|(_, body)| body.clone()).collect()
     }
+}
+
+async fn fail_once(State(methods): State<Methods>, request: Request, next: Next) -> Response {
+    let method = request.method().to_string();
+    let response = next.run(request).await;
+    let fails = methods.lock().expect("no thread panics while it holds the lock").remove(&method);
+    if fails { (StatusCode::BAD_GATEWAY, "<html>Bad Gateway</html>").into_response() } else { response }
 }
 
 type Answer = Result<(StatusCode, Json<Value>), (StatusCode, Json<Value>)>;
