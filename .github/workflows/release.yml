@@ -1,5 +1,7 @@
 # Builds a release from a tag such as `v0.2.0`. `gh attestation verify FILE --repo OWNER/qonnect` checks who has built a file of it, and
 # `gh attestation verify oci://ghcr.io/OWNER/qonnect:0.2.0 --repo OWNER/qonnect` an image.
+#
+# GitHub attests for private repositories only with Enterprise Cloud. If you have that, set the variable `ATTEST` of the repository to `true`.
 name: Release
 
 on:
@@ -74,6 +76,7 @@ jobs:
           echo "name=$name" >>"$GITHUB_OUTPUT"
           echo "digest=$(jq --raw-output '."containerimage.digest"' image.json)" >>"$GITHUB_OUTPUT"
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+        if: ${{ !github.event.repository.private || vars.ATTEST == 'true' }}
         with:
           subject-name: ${{ steps.image.outputs.name }}
           subject-digest: ${{ steps.image.outputs.digest }}
@@ -113,6 +116,7 @@ jobs:
       - run: sha256sum -- * >SHA256SUMS
         working-directory: files
       - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+        if: ${{ !github.event.repository.private || vars.ATTEST == 'true' }}
         with:
           subject-path: files/*
       - name: Publish the release

@@ -24,6 +24,15 @@ fn workflows_and_actions_match_their_published_schemas() {
     }
 }
 
+/// GitHub refuses to attest for most private repositories, which would then get no release.
+#[test]
+fn attestations_depend_on_the_visibility_of_the_repository() {
+    let release = std::fs::read_to_string(repository().join(".github/workflows/release.yml")).unwrap();
+    let steps = release.split("\n      - ").filter(|step| step.starts_with("uses: actions/attest"));
+    let always = steps.filter(|step| !step.contains("!github.event.repository.private"));
+    none("attests in every repository", always.map(String::from).collect());
+}
+
 /// A tag can be moved to other code, a commit cannot. `OWNER` stands for whoever hosts a copy of this repository.
 #[test]
 fn workflows_name_the_commit_of_each_action() {
