@@ -52,10 +52,12 @@ create_cluster() {
 # An authority of our own, and the lead's certificate for the name that agents call it by.
 make_certificate() {
     [ -s "$state/lead.crt" ] && return
+    # LibreSSL, as on macOS, would write the parameters of the curve instead of its name, and leads refuse such a key.
+    local new_key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256 -pkeyopt ec_param_enc:named_curve)
     say "making the lead's certificate in $state"
-    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650 -subj /CN=qonnect-kind \
+    openssl req -x509 "${new_key[@]}" -nodes -days 3650 -subj /CN=qonnect-kind \
         -keyout "$state/authority.key" -out "$state/authority.crt" 2>/dev/null
-    openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$lead_host" \
+    openssl req "${new_key[@]}" -nodes -subj "/CN=$lead_host" \
         -keyout "$state/lead.key" -out "$state/lead.csr" 2>/dev/null
     printf 'subjectAltName=DNS:%s,DNS:localhost,DNS:lead.qonnect-lead.svc,IP:127.0.0.1\n' "$lead_host" \
         >"$state/lead.ext"
@@ -106,6 +108,12 @@ probes: 0.0.0.0:7481
 YAML
 }
 
+# CLUSTER NAMESPACE WORKLOAD: a new image or configuration keeps its name, so only a restart brings it into the pods.
+restart() {
+    on "$1" --namespace="$2" rollout restart "$3"
+    on "$1" --namespace="$2" rollout status "$3" --timeout=180s
+}
+
 install_lead() {
     say "installing the lead in $lead_cluster"
     kind load docker-image qonnect:local --name "$lead_cluster"
@@ -116,7 +124,7 @@ install_lead() {
         --from-file="$state/lead.crt" --from-file="$state/lead.key" --from-file="$state/tokens" \
         --from-file=git-token="$token_file"
     on "$lead_cluster" apply --server-side --filename "$here/lead"
-    on "$lead_cluster" --namespace=qonnect-lead rollout status statefulset/lead --timeout=180s
+    restart "$lead_cluster" qonnect-lead statefulset/lead
 }
 
 install_agent() {
@@ -128,7 +136,7 @@ install_agent() {
         --from-file="$state/authority.crt" --from-literal=lead-token="$(token_of "cluster/$name")" \
         ${agent_token_file:+--from-file=git-token="$agent_token_file"}
     on "$name" apply --server-side --filename "$here/agent/agent.yaml"
-    on "$name" --namespace=qonnect-system rollout status deployment/agent --timeout=180s
+    restart "$name" qonnect-system deployment/agent
 }
 
 # --------------------------------------------------------------------------------------------------------- main

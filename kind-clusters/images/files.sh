@@ -32,7 +32,8 @@ done
 # Copies a file of Debian to a path in the image, and the libraries that it needs to /lib.
 take() {
     local from to=$2 package library
-    from=$(find "$work/files" -name "$1" -not -type d -not -path '*/share/*' -print -quit)
+    # An absolute link would lead to a file of this machine.
+    from=$(find "$work/files" -name "$1" -not -type d -not -lname '/*' -not -path '*/share/*' -print -quit)
     [ -n "$from" ] || { echo "error: no package contains $1" >&2; exit 1; }
     [ ! -e "$root$to" ] || return 0
     package=${from#"$work/files/"} package=${package%%/*}

@@ -1,11 +1,35 @@
-//! A Kubernetes API server accepts the manifests in `kind-clusters/`.
+//! A Kubernetes API server accepts the manifests in `kind-clusters/`, and its script installs them.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
 
 use kube::api::{Api, DynamicObject, Patch, PatchParams};
 use kube::core::GroupVersionKind;
 use kube::discovery::{Scope, pinned_kind};
 use qonnect_schema::yaml::{self, Dialect, Limits, Node};
 use qonnect_tests::control_plane::ControlPlane;
-use qonnect_tests::folder::repository;
+use qonnect_tests::folder::{self, repository};
+use qonnect_tests::process::run_command;
+
+#[test]
+fn the_script_restarts_the_lead_and_the_agents_so_that_new_images_run() {
+    let tools = folder::fresh("kind-script");
+    // Each tool notes its arguments, and reads its input so that pipes do not break.
+    for name in ["docker", "kind", "kubectl"] {
+        std::fs::write(tools.join(name), "#!/bin/sh\necho \"$*\" >>\"$0.calls\"\ncat >/dev/null\n").unwrap();
+        std::fs::set_permissions(tools.join(name), std::fs::Permissions::from_mode(0o755)).unwrap();
+    }
+    let mut create = Command::new(repository().join("kind-clusters/create.sh"));
+    create.env("PATH", format!("{}:{}", tools.display(), std::env::var("PATH").unwrap()));
+    create.env("REPOSITORY", "https://git.example.org/fleet.git").env("GIT_TOKEN_FILE", "/dev/null");
+    create.env("QONNECT_KIND_STATE", tools.join("state")).env("ONLY", "cloud-performance");
+    create.stdin(std::process::Stdio::null());
+    run_command(create);
+    let calls = std::fs::read_to_string(tools.join("kubectl.calls")).unwrap();
+    for workload in ["statefulset/lead", "deployment/agent"] {
+        assert!(calls.contains(&format!("rollout restart {workload}")), "{calls}");
+    }
+}
 
 #[tokio::test]
 async fn every_manifest_passes_a_server_side_dry_run() {
