@@ -353,12 +353,85 @@ fn proxies_get_replicas_and_limits_only_when_the_fleet_sets_them() {
     fleet.publish(&target).unwrap();
     assert!(!objects_of_db(&fleet).contains("replicas"));
 
-    fleet.revision.fleet.proxies = Some(Proxies { replicas: 3, max_connections: 5000 });
+    fleet.revision.fleet.proxies = Some(Proxies { replicas: 3, max_connections: 5000, ..Proxies::default() });
     fleet.publish(&target).expect("the proxies change");
     for (proxy, is_scaled) in [("db-qonnect-in", true), ("db-qonnect-out", true), ("db-qonnect-relay", false)]
     {
         let text = objects(&fleet, proxy);
         assert_eq!(text.contains("replicas: 3"), is_scaled, "{text}");
         assert!(text.contains(r#""max_connections": 5000"#), "{text}");
+    }
+}
+
+/// Returns a field of the inbound proxy, the outbound proxy and the relay, each from its object of this kind.
+fn of_proxies(proxies: Option<Proxies>, kind: &str, pointer: &str) -> [serde_json::Value; 3] {
+    let mut fleet = relaying();
+    fleet.revision.fleet.proxies = proxies;
+    fleet.publish(&[("web", "a"), ("db", "b")]).unwrap();
+    ["in", "out", "relay-b"].map(|proxy| {
+        let name = format!("{kind}-db-qonnect-{proxy}.yaml");
+        let path = fleet.deployed.files.keys().find(|path| path.ends_with(&name)).unwrap();
+        let object: serde_json::Value = yaml::from_str(fleet.text(path)).unwrap();
+        object.pointer(pointer).cloned().unwrap()
+    })
+}
+
+/// Returns the `clusters` or the `listeners` of all proxies that have a socket of their own.
+fn sockets(proxies: Option<Proxies>, list: &str) -> Vec<serde_json::Value> {
+    let mut found = Vec::new();
+    for text in of_proxies(proxies, "configmap", "/data/envoy.json") {
+        let envoy: serde_json::Value = serde_json::from_str(text.as_str().unwrap()).unwrap();
+        found.extend_from_slice(envoy["static_resources"][list].as_array().unwrap());
+    }
+    found.retain(|one| one.to_string().contains("socket_address") && one["name"] != "tunnels");
+    assert!(found.len() >= 3, "{found:?}");
+    found
+}
+
+#[test]
+fn proxies_resolve_both_families_at_once_and_keep_many_connections_alive() {
+    for cluster in sockets(None, "clusters") {
+        assert_eq!(cluster["cluster_type"]["typed_config"]["dns_lookup_family"], "ALL", "{cluster}");
+        assert_eq!(cluster["circuit_breakers"]["thresholds"][0]["max_connections"], 10_000, "{cluster}");
+        assert_eq!(
+            cluster["upstream_connection_options"]["tcp_keepalive"]["keepalive_time"], 60,
+            "{cluster}"
+        );
+    }
+    for listener in sockets(None, "listeners") {
+        assert_eq!(listener["tcp_keepalive"]["keepalive_time"], 60, "{listener}");
+    }
+}
+
+#[test]
+fn the_memory_limit_of_a_proxy_follows_its_connections_and_plans_count_only_its_requests() {
+    let resources = |size| of_proxies(size, "deployment", "/spec/template/spec/containers/0/resources");
+    assert!(resources(None).iter().all(|one| one["limits"].is_null()));
+    let size = Some(Proxies { max_connections: 8000, ..Proxies::default() });
+    assert_eq!(resources(size).map(|one| one["limits"]["memory"].clone()), ["2128Mi", "1128Mi", "3128Mi"]);
+    let counted = |one: serde_json::Value| {
+        qonnect_schema::scheduling::requests(&json!({"containers": [{"resources": one}]}))
+    };
+    assert_eq!(resources(size).map(counted), resources(None).map(counted));
+    for list in ["clusters", "listeners"] {
+        for one in sockets(size, list) {
+            assert_eq!(one["per_connection_buffer_limit_bytes"], 32_768, "{one}");
+        }
+    }
+}
+
+#[test]
+fn proxies_can_do_without_a_fixed_user_and_without_ipv6() {
+    let without = Some(Proxies { fixed_user: false, ipv6: false, ..Proxies::default() });
+    for (proxies, user, address) in [(None, Some(65532), "::"), (without, None, "0.0.0.0")] {
+        for context in of_proxies(proxies, "deployment", "/spec/template/spec/securityContext") {
+            assert_eq!(
+                (context["runAsUser"].as_u64(), context["runAsNonRoot"].as_bool()),
+                (user, Some(true))
+            );
+        }
+        for listener in sockets(proxies, "listeners") {
+            assert_eq!(listener["address"]["socket_address"]["address"], address);
+        }
     }
 }

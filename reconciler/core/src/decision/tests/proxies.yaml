@@ -56,6 +56,16 @@ data:
       "static_resources": {
         "clusters": [
           {
+            "circuit_breakers": {
+              "thresholds": [
+                {
+                  "max_connections": 10000,
+                  "max_pending_requests": 10000,
+                  "max_requests": 10000,
+                  "max_retries": 10000
+                }
+              ]
+            },
             "cluster_type": {
               "name": "envoy.clusters.dns",
               "typed_config": {
@@ -63,7 +73,8 @@ data:
                 "dns_failure_refresh_rate": {
                   "base_interval": "0.2s",
                   "max_interval": "1s"
-                }
+                },
+                "dns_lookup_family": "ALL"
               }
             },
             "connect_timeout": "1s",
@@ -118,6 +129,13 @@ data:
                   }
                 },
                 "sni": "shop.application.qonnect.internal"
+              }
+            },
+            "upstream_connection_options": {
+              "tcp_keepalive": {
+                "keepalive_interval": 10,
+                "keepalive_probes": 6,
+                "keepalive_time": 60
               }
             }
           }
@@ -177,7 +195,12 @@ data:
                 ]
               }
             ],
-            "name": "health"
+            "name": "health",
+            "tcp_keepalive": {
+              "keepalive_interval": 10,
+              "keepalive_probes": 6,
+              "keepalive_time": 60
+            }
           },
           {
             "address": {
@@ -207,7 +230,12 @@ data:
                 ]
               }
             ],
-            "name": "p0"
+            "name": "p0",
+            "tcp_keepalive": {
+              "keepalive_interval": 10,
+              "keepalive_probes": 6,
+              "keepalive_time": 60
+            }
           }
         ]
       }
@@ -243,7 +271,7 @@ spec:
   template:
     metadata:
       annotations:
-        qonnect.io/configuration: sha256:0d8b0d59e069c28d2e9112fc4e43f2bdaf5636537fdd77a12ca5462172c715c6
+        qonnect.io/configuration: sha256:6db76e8e25906d0a80a6d6333808bad35131b5f07241f7c02501c984924f27f9
       labels:
         qonnect.io/proxy: db-qonnect-out
     spec:
@@ -526,6 +554,16 @@ data:
       "static_resources": {
         "clusters": [
           {
+            "circuit_breakers": {
+              "thresholds": [
+                {
+                  "max_connections": 10000,
+                  "max_pending_requests": 10000,
+                  "max_requests": 10000,
+                  "max_retries": 10000
+                }
+              ]
+            },
             "cluster_type": {
               "name": "envoy.clusters.dns",
               "typed_config": {
@@ -533,7 +571,8 @@ data:
                 "dns_failure_refresh_rate": {
                   "base_interval": "0.2s",
                   "max_interval": "1s"
-                }
+                },
+                "dns_lookup_family": "ALL"
               }
             },
             "connect_timeout": "1s",
@@ -556,7 +595,14 @@ data:
                 }
               ]
             },
-            "name": "p0"
+            "name": "p0",
+            "upstream_connection_options": {
+              "tcp_keepalive": {
+                "keepalive_interval": 10,
+                "keepalive_probes": 6,
+                "keepalive_time": 60
+              }
+            }
           }
         ],
         "listeners": [
@@ -614,7 +660,12 @@ data:
                 ]
               }
             ],
-            "name": "health"
+            "name": "health",
+            "tcp_keepalive": {
+              "keepalive_interval": 10,
+              "keepalive_probes": 6,
+              "keepalive_time": 60
+            }
           },
           {
             "address": {
@@ -677,7 +728,12 @@ data:
                 }
               }
             ],
-            "name": "p0"
+            "name": "p0",
+            "tcp_keepalive": {
+              "keepalive_interval": 10,
+              "keepalive_probes": 6,
+              "keepalive_time": 60
+            }
           }
         ]
       }
@@ -715,7 +771,7 @@ spec:
   template:
     metadata:
       annotations:
-        qonnect.io/configuration: sha256:7a56ae05303eb5711c059894244f84a3f8bbd3ec14f53c2a14d48f569e8f934d
+        qonnect.io/configuration: sha256:af498505022f428b997163ad4f938b871908374c1ed1e5b931e599ef68eca0fa
       labels:
         qonnect.io/application: shop
         qonnect.io/component: db

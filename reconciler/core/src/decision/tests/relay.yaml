@@ -110,6 +110,16 @@ data:
       "static_resources": {
         "clusters": [
           {
+            "circuit_breakers": {
+              "thresholds": [
+                {
+                  "max_connections": 10000,
+                  "max_pending_requests": 10000,
+                  "max_requests": 10000,
+                  "max_retries": 10000
+                }
+              ]
+            },
             "cluster_type": {
               "name": "envoy.clusters.dns",
               "typed_config": {
@@ -117,7 +127,8 @@ data:
                 "dns_failure_refresh_rate": {
                   "base_interval": "0.2s",
                   "max_interval": "1s"
-                }
+                },
+                "dns_lookup_family": "ALL"
               }
             },
             "connect_timeout": "1s",
@@ -172,6 +183,13 @@ data:
                   }
                 },
                 "sni": "shop.application.qonnect.internal"
+              }
+            },
+            "upstream_connection_options": {
+              "tcp_keepalive": {
+                "keepalive_interval": 10,
+                "keepalive_probes": 6,
+                "keepalive_time": 60
               }
             }
           },
@@ -342,7 +360,12 @@ data:
                 ]
               }
             ],
-            "name": "health"
+            "name": "health",
+            "tcp_keepalive": {
+              "keepalive_interval": 10,
+              "keepalive_probes": 6,
+              "keepalive_time": 60
+            }
           },
           {
             "address": {
@@ -372,7 +395,12 @@ data:
                 ]
               }
             ],
-            "name": "p0"
+            "name": "p0",
+            "tcp_keepalive": {
+              "keepalive_interval": 10,
+              "keepalive_probes": 6,
+              "keepalive_time": 60
+            }
           },
           {
             "address": {
@@ -462,7 +490,12 @@ data:
                 }
               }
             ],
-            "name": "relay-0"
+            "name": "relay-0",
+            "tcp_keepalive": {
+              "keepalive_interval": 10,
+              "keepalive_probes": 6,
+              "keepalive_time": 60
+            }
           },
           {
             "filter_chains": [
@@ -562,7 +595,7 @@ spec:
   template:
     metadata:
       annotations:
-        qonnect.io/configuration: sha256:7fe376acaeabd4d50700bc2c41f887a3c48858fa2ca1440c64b98c7df29aa24f
+        qonnect.io/configuration: sha256:c47cc5a672f01c0fa6df36f2c58d27c69a2a99578df24c8340e1032efd59130a
       labels:
         qonnect.io/proxy: db-qonnect-relay-b
     spec:

@@ -17,6 +17,9 @@ const ALIVE: &str = "5s";
 /// call needs.
 const ATTEMPTS: u32 = 40;
 
+/// How much a proxy with a memory limit buffers in each direction of a connection. Envoy's default is 1 MiB.
+const BUFFER_BYTES: u32 = 32 << 10;
+
 /// Returns the configuration of a proxy.
 pub(super) fn configuration(
     Proxy { name, kind, listeners }: &Proxy<'_>,
@@ -39,7 +42,7 @@ pub(super) fn configuration(
                     to_itself["filter_chain_match"] = json!({"server_names": [envoy.host("health")]});
                     chains.push(to_itself);
                 }
-                envoy.listeners.push(by_name(name, *port, chains));
+                envoy.listen_by_name(name, *port, chains);
                 envoy.connect(name, *to, None);
             }
             Kind::Out | Kind::Relay { .. } => {
@@ -71,8 +74,29 @@ impl Envoy<'_> {
     }
 
     fn listen(&mut self, name: &str, port: u64, filter: Value) {
-        let chain = json!({"filters": [filter]});
-        self.listeners.push(json!({"name": name, "address": everywhere(port), "filter_chains": [chain]}));
+        self.listen_by_name(name, port, vec![json!({"filters": [filter]})]);
+    }
+
+    /// Adds a listener that chooses its filter chain by the name of the server that a client wants.
+    fn listen_by_name(&mut self, name: &str, port: u64, chains: Vec<Value>) {
+        let address = match self.size.unwrap_or_default().ipv6 {
+            true => json!({"address": "::", "port_value": port, "ipv4_compat": true}),
+            false => json!({"address": "0.0.0.0", "port_value": port}),
+        };
+        let has_choice = chains.len() > 1;
+        let mut listener = json!({
+            "name": name, "address": {"socket_address": address}, "filter_chains": chains, "tcp_keepalive": keepalive(),
+        });
+        if has_choice {
+            let inspector =
+                json!({"@type": format!("{TYPES}.filters.listener.tls_inspector.v3.TlsInspector")});
+            listener["listener_filters"] =
+                json!([{"name": "envoy.filters.listener.tls_inspector", "typed_config": inspector}]);
+        }
+        if self.size.is_some() {
+            listener["per_connection_buffer_limit_bytes"] = BUFFER_BYTES.into();
+        }
+        self.listeners.push(listener);
     }
 
     /// Adds a place to connect to, with encryption if it has the name of a server.
@@ -80,9 +104,13 @@ impl Envoy<'_> {
         let mut cluster = json!({
             "name": name,
             "connect_timeout": "1s",
+            "circuit_breakers": circuit_breakers(self.size.unwrap_or_default().max_connections),
+            "upstream_connection_options": {"tcp_keepalive": keepalive()},
             "cluster_type": {"name": "envoy.clusters.dns", "typed_config": {
                 "@type": format!("{TYPES}.clusters.dns.v3.DnsCluster"),
                 "dns_failure_refresh_rate": {"base_interval": "0.2s", "max_interval": "1s"},
+                // By default Envoy first tries all search domains for IPv6. A wildcard in the domain of the node would then get the calls.
+                "dns_lookup_family": "ALL",
             }},
             "load_assignment": {"cluster_name": name, "endpoints": [{"lb_endpoints": [
                 {"endpoint": {"address": {"socket_address": {"address": host, "port_value": port}}}},
@@ -91,8 +119,8 @@ impl Envoy<'_> {
         if let Some(server) = server {
             cluster["transport_socket"] = transport("UpstreamTlsContext", ("sni", server.into()));
         }
-        if let Some(size) = self.size {
-            cluster["circuit_breakers"] = circuit_breakers(size.max_connections);
+        if self.size.is_some() {
+            cluster["per_connection_buffer_limit_bytes"] = BUFFER_BYTES.into();
         }
         self.clusters.push(cluster);
     }
@@ -157,7 +185,7 @@ impl Envoy<'_> {
             calls["typed_config"]["tunneling_config"] = json!({"hostname": target(at)});
             let mut chains = vec![json!({"filters": [calls]})];
             chains.extend((at == 0).then(|| tunnel.clone()));
-            self.listeners.push(by_name(&name, FIRST_OF_RELAY + at as u64, chains));
+            self.listen_by_name(&name, FIRST_OF_RELAY + at as u64, chains);
         }
         // A call waits until there is a connection. The other cluster looks every ten seconds whether it has lost one.
         let retry = json!({
@@ -214,6 +242,11 @@ fn circuit_breakers(max: u32) -> Value {
     json!({"thresholds": [{"max_connections": max, "max_pending_requests": max, "max_requests": max, "max_retries": max}]})
 }
 
+/// Returns TCP keepalive that ends a dead connection after two minutes. Load balancers forget an idle one after as few as four.
+fn keepalive() -> Value {
+    json!({"keepalive_time": 60, "keepalive_interval": 10, "keepalive_probes": 6})
+}
+
 /// Returns the name of a port inside the connections between the clusters.
 fn target(at: usize) -> String {
     format!("p{at}:1")
@@ -222,18 +255,6 @@ fn target(at: usize) -> String {
 fn extension(name: &str, kind: &str, mut settings: Value) -> Value {
     settings["@type"] = format!("{TYPES}.bootstrap.{name}.v3.{kind}").into();
     json!({"name": format!("envoy.bootstrap.{name}"), "typed_config": settings})
-}
-
-/// Returns a listener that chooses by the name of the server that a client wants.
-fn by_name(name: &str, port: u64, chains: Vec<Value>) -> Value {
-    let has_choice = chains.len() > 1;
-    let mut listener = json!({"name": name, "address": everywhere(port), "filter_chains": chains});
-    if has_choice {
-        let inspector = json!({"@type": format!("{TYPES}.filters.listener.tls_inspector.v3.TlsInspector")});
-        listener["listener_filters"] =
-            json!([{"name": "envoy.filters.listener.tls_inspector", "typed_config": inspector}]);
-    }
-    listener
 }
 
 fn tcp_proxy(name: &str, to: &str) -> Value {
@@ -319,10 +340,6 @@ fn answers_ready() -> Value {
 /// Returns the name in the certificates of an application's proxies.
 fn name_of(application: &str) -> String {
     format!("{application}.application.qonnect.internal")
-}
-
-fn everywhere(port: u64) -> Value {
-    json!({"socket_address": {"address": "::", "port_value": port, "ipv4_compat": true}})
 }
 
 fn file(path: &str) -> Value {

@@ -19,7 +19,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use qonnect_schema::documents::application::{Component, Expose};
-use qonnect_schema::documents::fleet::{Connectivity, FleetSpec};
+use qonnect_schema::documents::fleet::{Connectivity, FleetSpec, Proxies};
 use qonnect_schema::documents::node_ports::NodePort;
 use qonnect_schema::layout::{KEYS, digest};
 use qonnect_schema::revision::ApplicationSource;
@@ -46,6 +46,14 @@ const FIRST_OF_RELAY: u64 = 21000;
 /// Ports below need a right that pods rarely have.
 const UNPRIVILEGED: u64 = 1024;
 
+/// The user of the default image. Other images of Envoy name no user, and would start as root.
+const USER: u32 = 65532;
+
+/// The memory limit of a proxy without connections, in MiB: its heap and the pages of the program.
+const IDLE_MIB: u64 = 128;
+/// The memory of a forwarded connection, in KiB: the state of TLS, and full buffers in both directions.
+const CONNECTION_KIB: u64 = 128;
+
 /// Returns how many pods of inbound proxies a plan counts for a component. They carry its label. Other proxies do not, so agents report them
 /// with the pods of others.
 pub(crate) fn planned_pods(fleet: &FleetSpec, source: &ApplicationSource, component: &Component) -> u32 {
@@ -54,7 +62,7 @@ pub(crate) fn planned_pods(fleet: &FleetSpec, source: &ApplicationSource, compon
     services.filter(|service| service.exposed_ports(None).any(Port::is_tcp)).map(|_| size.replicas).sum()
 }
 
-/// Returns the `resources` of a proxy's container.
+/// Returns the `resources` of a proxy's container, without limits.
 pub(crate) fn resources() -> Value {
     json!({"requests": {"cpu": "10m", "memory": "32Mi"}})
 }
@@ -225,9 +233,7 @@ impl Proxy<'_> {
                     "metadata": {"labels": {PROXY: self.name}, "annotations": {"qonnect.io/configuration": version}},
                     "spec": {
                         "automountServiceAccountToken": false,
-                        "securityContext": {
-                            "runAsNonRoot": true, "runAsUser": 65532, "seccompProfile": {"type": "RuntimeDefault"},
-                        },
+                        "securityContext": {"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}},
                         "containers": [{
                             "name": "envoy",
                             "image": site.fleet.proxy_image.as_deref().unwrap_or(IMAGE),
@@ -258,8 +264,16 @@ impl Proxy<'_> {
                 },
             },
         });
+        let pod = &mut deployment["spec"]["template"]["spec"];
+        if site.fleet.proxies.unwrap_or_default().fixed_user {
+            pod["securityContext"]["runAsUser"] = USER.into();
+        }
+        // Without `proxies` there are no limits: the LimitRange or the quota of a namespace might refuse them.
+        if let Some(size) = site.fleet.proxies {
+            pod["containers"][0]["resources"]["limits"] = self.limits(size);
+        }
         if self.listeners.iter().any(|listener| listener.port < UNPRIVILEGED) {
-            deployment["spec"]["template"]["spec"]["securityContext"]["sysctls"] =
+            pod["securityContext"]["sysctls"] =
                 json!([{"name": "net.ipv4.ip_unprivileged_port_start", "value": "0"}]);
         }
         // A second pod of a relay would get calls, but maybe no tunnel.
@@ -267,5 +281,18 @@ impl Proxy<'_> {
             deployment["spec"]["replicas"] = size.replicas.into();
         }
         deployment
+    }
+
+    /// Returns limits that leave room for all connections that the proxy accepts. It has one worker thread.
+    fn limits(&self, size: Proxies) -> Value {
+        let shares = match self.kind {
+            Kind::Out | Kind::In { relay: None } => self.listeners.len(),
+            // A call from the tunnel passes the proxy twice.
+            Kind::In { relay: Some(_) } => 2 * self.listeners.len(),
+            // It forwards the calls of its own cluster, and those to each pod of the inbound proxy.
+            Kind::Relay { ports } => self.listeners.len() + ports * size.replicas as usize,
+        };
+        let kib = shares as u64 * u64::from(size.max_connections) * CONNECTION_KIB;
+        json!({"cpu": "1", "memory": format!("{}Mi", IDLE_MIB + kib.div_ceil(1024))})
     }
 }
