@@ -182,9 +182,10 @@ pub fn is_foreign(id: &ObjectId, metadata: &Value) -> bool {
         ("rbac.authorization.k8s.io", "RoleBinding") => {
             matches!(id.name.as_str(), "system:image-builders" | "system:image-pullers" | "system:deployers")
         }
-        ("", "ConfigMap") => {
-            matches!(id.name.as_str(), "kube-root-ca.crt" | "openshift-service-ca.crt" | "istio-ca-root-cert")
-        }
+        ("", "ConfigMap") => matches!(
+            id.name.as_str(),
+            "kube-root-ca.crt" | "openshift-service-ca.crt" | "istio-ca-root-cert" | "istio-ca-crl"
+        ),
         ("", "Secret") => !metadata["annotations"]["kubernetes.io/service-account.uid"].is_null(),
         _ => false,
     };
@@ -346,7 +347,9 @@ mod tests {
     fn what_kubernetes_puts_into_a_namespace_is_not_foreign() {
         let none = json!({});
         assert!(!is_foreign(&id("ServiceAccount", "a", "default"), &none));
-        assert!(!is_foreign(&id("ConfigMap", "a", "kube-root-ca.crt"), &none));
+        for name in ["kube-root-ca.crt", "istio-ca-root-cert", "istio-ca-crl"] {
+            assert!(!is_foreign(&id("ConfigMap", "a", name), &none), "{name}");
+        }
         assert!(!is_foreign(&id("Pod", "a", "x"), &json!({"ownerReferences": [{"kind": "ReplicaSet"}]})));
         let lease = ObjectId { group: "coordination.k8s.io".into(), ..id("Lease", "a", "operator") };
         assert!(!is_foreign(&lease, &none));
