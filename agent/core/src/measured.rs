@@ -68,6 +68,11 @@ pub fn watts(answer: &Value) -> Result<BTreeMap<String, f64>, String> {
         let why = answer["error"].as_str().unwrap_or("it says neither success nor error");
         return Err(format!("it refuses the query: {why}"));
     }
+    // A warning says that a store has not answered, so that series may be missing. Remarks on the query itself begin with `PromQL`.
+    let mut warnings = answer["warnings"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    if let Some(warning) = warnings.find(|warning| !warning.starts_with("PromQL ")) {
+        return Err(format!("its answer may be incomplete: {warning}"));
+    }
     let data = &answer["data"];
     if data["resultType"] != "vector" {
         return Err(format!("the query gives {} and not a vector", data["resultType"]));
@@ -147,6 +152,16 @@ mod tests {
         let wanted = Usage { cpu: Some(Cpu(157)), memory: Some(Bytes(1 << 20)), watts: None };
         assert_eq!(usage(&object), Some(("n1".into(), wanted)));
         assert_eq!(usage(&json!({"metadata": {"name": "n2"}})), Some(("n2".into(), Usage::default())));
+    }
+
+    #[test]
+    fn an_incomplete_answer_is_not_used() {
+        let data =
+            json!({"resultType": "vector", "result": [{"metric": {"node": "n1"}, "value": [1.0, "5"]}]});
+        let warned =
+            |warning: &str| watts(&json!({"status": "success", "data": data, "warnings": [warning]}));
+        assert!(warned("remote_read: connection refused").unwrap_err().contains("connection refused"));
+        assert_eq!(warned("PromQL info: metric might not be a counter").unwrap()["n1"].to_string(), "5");
     }
 
     #[test]
