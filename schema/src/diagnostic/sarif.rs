@@ -41,11 +41,14 @@ fn result(finding: &Diagnostic) -> Value {
         Some(place) => json!({
             "startLine": place.line,
             "startColumn": place.column,
+            // A place has its end only in bytes. So the region stays in its first line, and may reach beyond the end of that line.
+            "endLine": place.line,
+            "endColumn": place.column.saturating_add(place.end - place.start),
             "byteOffset": place.start,
             "byteLength": place.end - place.start,
         }),
         // GitHub shows no result without a line.
-        None => json!({ "startLine": 1 }),
+        None => json!({ "startLine": 1, "startColumn": 1, "endLine": 1, "endColumn": 1 }),
     };
     location.insert("region".into(), region);
     json!({
@@ -82,14 +85,18 @@ mod tests {
             help: None,
             application: Some("a b".into()),
         };
-        let log = sarif(&[finding], "1");
+        let log = sarif(&[finding.clone(), Diagnostic { place: None, ..finding }], "1");
         let result = &log["runs"][0]["results"][0];
         assert_eq!(result["level"], "warning");
         assert_eq!(
             result["locations"][0]["physicalLocation"]["artifactLocation"]["uri"],
             "apps/a%20b/x.yaml"
         );
-        assert_eq!(result["locations"][0]["physicalLocation"]["region"]["startLine"], 2);
+        for (at, expected) in [(0usize, [2, 1, 2, 5]), (1, [1, 1, 1, 1])] {
+            let region = &log["runs"][0]["results"][at]["locations"][0]["physicalLocation"]["region"];
+            let found = ["startLine", "startColumn", "endLine", "endColumn"].map(|name| region[name].clone());
+            assert_eq!(found, expected.map(|number: u32| json!(number)));
+        }
         let rule = &log["runs"][0]["tool"]["driver"]["rules"][0];
         assert_eq!(
             (&rule["id"], &rule["shortDescription"]["text"]),
