@@ -20,12 +20,16 @@ Examples:
   qonnect export > snapshot.yaml
   qonnect plan --snapshot snapshot.yaml
 
-  # Show other tools the clusters; the status needs a second call
-  qonnect export clusters | kubectl apply -n fleet --server-side -f -
+  # Show other tools the clusters, and prune former ones; the status needs a second call
+  qonnect export clusters | kubectl apply -n fleet -f - \\
+    --prune -l x-k8s.io/cluster-manager=qonnect \\
+    --prune-allowlist multicluster.x-k8s.io/v1alpha1/ClusterProfile
   qonnect export clusters | kubectl apply -n fleet --server-side --subresource=status -f -
 
-  # Show other tools where components run
-  qonnect export placements | kubectl apply -n fleet --server-side -f -")]
+  # Show other tools where components run, and prune former decisions
+  qonnect export placements | kubectl apply -n fleet -f - \\
+    --prune -l qonnect.io/component \\
+    --prune-allowlist multicluster.x-k8s.io/v1alpha1/PlacementDecision")]
 pub(crate) struct Args {
     /// What to export
     #[arg(value_enum, value_name = "WHAT", default_value = "snapshot")]
@@ -62,4 +66,22 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
 /// Returns the objects as one `List`, which `kubectl apply` reads.
 fn list(format: Format, items: Vec<Value>) -> anyhow::Result<String> {
     output::document(format, &json!({"apiVersion": "v1", "kind": "List", "items": items}))
+}
+
+#[cfg(test)]
+mod tests {
+    use qonnect_schema::layout::label;
+
+    use crate::cli::shared::multicluster::{API, MANAGER, MANAGER_LABEL};
+
+    #[test]
+    fn the_examples_prune_only_exported_objects() {
+        let command = <super::Args as clap::Args>::augment_args(clap::Command::new("export"));
+        let help = command.get_after_help().unwrap().to_string();
+        let ours = format!("{MANAGER_LABEL}={MANAGER}");
+        for (selector, kind) in [(ours.as_str(), "ClusterProfile"), (label::COMPONENT, "PlacementDecision")] {
+            let prunes = format!("--prune -l {selector} \\\n    --prune-allowlist {API}/{kind}");
+            assert!(help.contains(&prunes), "{help}");
+        }
+    }
 }
