@@ -1,6 +1,7 @@
 //! Stores the log in a redb file. One thread writes, and syncs everything that waits in one transaction.
 
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::io;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -78,7 +79,13 @@ pub(super) struct Disk {
 
 impl Disk {
     pub(super) fn open(path: &Path) -> Result<Self, Error> {
-        Self::open_with(path, |builder| builder.create(path), end)
+        let disk = Self::open_with(path, |builder| builder.create(path), end)?;
+        // Syncing a new file does not sync its name, nor that of its new folder. A loss of power could take the log with its votes.
+        for folder in [path.with_file_name("."), path.with_file_name("..")] {
+            let synced = File::open(&folder).and_then(|folder| folder.sync_all());
+            synced.map_err(|source| Error::Io { path: folder, source })?;
+        }
+        Ok(disk)
     }
 
     /// Opens the log with another storage or another reaction to a failed write, for tests.

@@ -20,6 +20,9 @@ use super::types::{Member, Types};
 use super::wire::{Request, Response};
 
 /// The timeout for entries. The follower syncs them to its disk before it answers, which may take long.
+///
+/// The `soft_ttl` of openraft is less than one heartbeat, so a follower with a slow disk would never catch up. openraft itself does not
+/// cut off a request with entries.
 const ENTRIES_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The timeout for a snapshot or a restored backup, which is sent, written and synced.
