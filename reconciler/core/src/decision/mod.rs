@@ -11,6 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use jiff::{SignedDuration, Timestamp};
 use qonnect_schema::api::ReleaseHint;
 use qonnect_schema::documents::approval::Class;
 use qonnect_schema::revision::Revision;
@@ -49,6 +50,9 @@ pub(crate) use progress::for_approval;
 pub use release::NewRelease;
 pub use rendered::Rendered;
 pub use trailers::Trailers;
+
+/// How far the date of a commit may be ahead of the Knowledge Base and still count. Clocks differ by less.
+const SKEW_MAX: SignedDuration = SignedDuration::from_hours(1);
 
 /// Everything that a decision depends on.
 #[derive(Debug, Clone, Copy)]
@@ -122,7 +126,7 @@ fn draft(input: &Input<'_>, rendered: &mut Rendered) -> Result<Option<Draft>, BT
         base: input.deployed.tip.clone(),
         revision: input.revision.commit.clone(),
         kb_index: input.snapshot.index,
-        time: input.snapshot.now.max(input.revision.time).max(input.deployed.time),
+        time: commit_time(input.snapshot.now, &[input.revision.time, input.deployed.time]),
         placements,
         releases,
         lost: changes::given_up(input, &changes),
@@ -133,6 +137,11 @@ fn draft(input: &Input<'_>, rendered: &mut Rendered) -> Result<Option<Draft>, BT
         files,
         source: Source::Tip,
     }))
+}
+
+/// Returns the date of a new commit: `now`, but not before the commits that it follows. A date far ahead is wrong, and is not passed on.
+fn commit_time(now: Timestamp, follows: &[Timestamp]) -> Timestamp {
+    follows.iter().copied().filter(|time| time.duration_since(now) <= SKEW_MAX).fold(now, Ord::max)
 }
 
 /// The files of the deploy branch by path, with their bytes.

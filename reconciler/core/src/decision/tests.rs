@@ -238,6 +238,17 @@ fn the_same_inputs_give_the_same_draft() {
 }
 
 #[test]
+fn a_date_far_ahead_is_not_passed_on() {
+    let far = 3_800_000_000;
+    for (revision, deployed, expected) in [(far, 0, 1000), (0, far, 1000), (1005, far, 1005), (0, 1009, 1009)]
+    {
+        let mut fleet = Fleet::new();
+        (fleet.revision.time, fleet.deployed.time) = (at(revision), at(deployed));
+        assert_eq!(fleet.decide(SAME).unwrap().time, at(expected));
+    }
+}
+
+#[test]
 fn a_plan_that_changes_no_file_makes_no_commit() {
     let mut fleet = Fleet::running();
     fleet.revision.commit = "r2".into();
