@@ -8,8 +8,10 @@ use anyhow::{Context as _, bail, ensure};
 use jiff::{SignedDuration, Timestamp};
 use qonnect_schema::units::Span;
 use rcgen::{CertificateSigningRequestParams, Issuer, KeyPair, PublicKeyData as _};
-use rustls::pki_types::CertificateDer;
+use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::sign::CertifiedKey;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use tokio::io::AsyncWriteExt as _;
@@ -133,7 +135,7 @@ impl OwnCertificate {
         Self { certificate: folder.join("lead.pem"), key: folder.join("lead.key") }
     }
 
-    /// Issues the certificate unless a valid one for the same names exists, half of whose time has not passed. Returns whether it is new.
+    /// Issues the certificate unless a valid one for the same names exists with its key, half of whose time has not passed. Returns whether it is new.
     pub(crate) fn provide(
         &self,
         authority: &Authority,
@@ -146,7 +148,7 @@ impl OwnCertificate {
             .context("a lead cannot issue its own certificate without `authority.key`")?;
         let request = CertificateRequest::lead(name, hosts);
         let validity = authority.clusters.as_duration();
-        if self.is_current(&authority.certificate, hosts, validity) {
+        if self.is_current(&authority.certificate, name, hosts, validity) {
             return Ok(false);
         }
         let pair = KeyPair::generate().context("cannot make a key")?;
@@ -160,13 +162,17 @@ impl OwnCertificate {
         Ok(true)
     }
 
-    fn is_current(&self, authority: &Path, hosts: &[String], validity: Duration) -> bool {
+    fn is_current(&self, authority: &Path, name: &str, hosts: &[String], validity: Duration) -> bool {
         let Ok(der) = CertificateDer::from_pem_file(&self.certificate) else { return false };
         let is_newer = |path: &Path| path.metadata().and_then(|metadata| metadata.modified());
         let fits_authority = is_newer(&self.certificate).ok() >= is_newer(authority).ok();
         let half = SignedDuration::try_from(validity / 2).unwrap_or_default();
         let has_time = dates::end(&der).is_some_and(|end| end > Timestamp::now() + half);
-        self.key.exists() && fits_authority && has_time && names::has_hosts(&der, hosts)
+        let has_names = names::is_lead(&der, name) && names::has_hosts(&der, hosts);
+        // A full disk or a crash may have left an empty key, or the key of a certificate that was never written.
+        let has_key = PrivateKeyDer::from_pem_file(&self.key)
+            .is_ok_and(|key| CertifiedKey::from_der(vec![der], key, &aws_lc_rs::default_provider()).is_ok());
+        has_key && fits_authority && has_time && has_names
     }
 }
 
@@ -216,4 +222,30 @@ async fn run(
         bail!("`{program}`, the command of `authority`, has failed: {}", why.trim());
     }
     String::from_utf8(output.stdout).with_context(failed)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::identity::issue::issue;
+
+    #[test]
+    fn a_lead_replaces_its_certificate_if_its_key_or_its_name_does_not_fit() {
+        aws_lc_rs::default_provider().install_default().ok();
+        let folder = tempfile::tempdir().unwrap();
+        let folder = folder.path();
+        issue(folder, &[], 1, false).unwrap();
+        let files = json!({"certificate": folder.join("ca.pem"), "key": folder.join("ca.key")});
+        let authority: Authority = serde_json::from_value(files).unwrap();
+        let own = OwnCertificate::in_folder(&folder.join("tls"));
+        let is_new = |name: &str| own.provide(&authority, name, &["localhost".to_owned()]).unwrap();
+        assert_eq!([is_new("lead-1"), is_new("lead-1")], [true, false]);
+        for key in [String::new(), KeyPair::generate().unwrap().serialize_pem()] {
+            std::fs::write(&own.key, key).unwrap();
+            assert_eq!([is_new("lead-1"), is_new("lead-1")], [true, false]);
+        }
+        assert_eq!([is_new("lead-2"), is_new("lead-2")], [true, false]);
+    }
 }
