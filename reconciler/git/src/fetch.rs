@@ -1,10 +1,11 @@
 //! Downloads commits and other objects from a remote.
 
 use std::collections::BTreeSet;
-use std::io::Write;
+use std::io::{self, Write};
+use std::path::Path;
 use std::time::{Duration, Instant};
 
-use git2::{Oid, Repository};
+use git2::{ErrorClass, Oid, Repository};
 
 use crate::deadline::Deadline;
 use crate::error::{Error, plain};
@@ -242,7 +243,8 @@ fn store(repository: &Repository, mut data: SideBand<Reply>, deadline: &Deadline
             let what = "the size of the reply in bytes".into();
             return Err(Error::Limit { what, limit: PACK_BYTES_MAX });
         }
-        pack.write_all(bytes).map_err(|error| Error::Protocol { detail: error.to_string() })?;
+        // The error of the writer has no reason, but libgit2 keeps one.
+        pack.write_all(bytes).map_err(|_| unwritten(repository.path(), &git2::Error::last_error(-1)))?;
         deadline.renew();
         let elapsed = start.elapsed();
         if elapsed > log_after {
@@ -256,4 +258,28 @@ fn store(repository: &Repository, mut data: SideBand<Reply>, deadline: &Deadline
     }
     pack.commit()?;
     Ok(())
+}
+
+/// Tells a fault of the local disk from a reply that is no valid pack.
+fn unwritten(clone: &Path, error: &git2::Error) -> Error {
+    let detail = error.message().to_owned();
+    match error.class() {
+        ErrorClass::Os => Error::Disk { path: clone.to_owned(), source: io::Error::other(detail) },
+        _ => Error::Protocol { detail },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use git2::ErrorCode;
+
+    use super::*;
+
+    #[test]
+    fn a_full_disk_is_no_fault_of_the_server() {
+        let told =
+            |class| unwritten(Path::new("clone"), &git2::Error::new(ErrorCode::GenericError, class, "why"));
+        assert!(matches!(told(ErrorClass::Os), Error::Disk { .. }));
+        assert!(matches!(told(ErrorClass::Indexer), Error::Protocol { .. }));
+    }
 }
