@@ -27,8 +27,10 @@ fn one(finding: &Diagnostic, tree: &Tree, renderer: &Renderer) -> String {
     let bytes = tree.get(&finding.file).and_then(|entry| entry.bytes());
     let source = bytes.and_then(|bytes| yaml::text(bytes).ok());
     let group = match (finding.place, &source) {
-        (Some(place), Some(source)) => title.element(snippet(source, place, &file)),
-        (Some(place), None) => {
+        (Some(place), Some(source)) if !is_in_secret(source, place) => {
+            title.element(snippet(source, place, &file))
+        }
+        (Some(place), _) => {
             let origin = Origin::path(file.clone()).line(place.line as usize);
             title.element(origin.char_column(place.column as usize))
         }
@@ -39,6 +41,33 @@ fn one(finding: &Diagnostic, tree: &Tree, renderer: &Renderer) -> String {
         None => group,
     };
     renderer.render(&[group])
+}
+
+/// Returns whether a place may be in a Secret, whose lines are never shown. It goes by words, because the YAML may be invalid.
+fn is_in_secret(source: &str, place: Place) -> bool {
+    let (mut from, mut to, mut at) = (0, source.len(), 0);
+    for line in source.split_inclusive('\n') {
+        if line.strip_prefix("---").is_some_and(|rest| rest.starts_with(char::is_whitespace)) {
+            if at > place.start as usize {
+                to = at;
+                break;
+            }
+            from = at;
+        }
+        at += line.len();
+    }
+    let document = &source[from..to];
+    // A stray `---` leaves a part of a Secret without its kind.
+    has_secret(if document.contains("kind") { document } else { source })
+}
+
+fn has_secret(text: &str) -> bool {
+    let words = || text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+    let has = |wanted: &str| words().any(|word| word == wanted);
+    let is_kind = |(key, value): (&str, &str)| {
+        key.eq_ignore_ascii_case("kind") && value.to_ascii_lowercase().starts_with("secret")
+    };
+    words().zip(words().skip(1)).any(is_kind) || has("stringData") || (has("Secret") && has("data"))
 }
 
 /// Returns the first line that a finding is about.

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::findings::{Findings, Origin};
-use super::words::quoted;
+use super::words::{excerpt, quoted};
 use crate::layout::{self, label};
 use crate::manifest::ObjectId;
 use crate::pointer::escape;
@@ -168,7 +168,8 @@ fn identity_fields(map: &Map<String, Value>, place: ObjectPlace<'_>, findings: &
             }
             Some(Value::String(_)) => {}
             Some(other) => {
-                say("wrong-type", format!("`{field}` is {other}, expected a text"), "put it in quotes")
+                let message = format!("`{field}` is {}, expected a text", excerpt(other));
+                say("wrong-type", message, "put it in quotes")
             }
         }
     }

@@ -18,6 +18,7 @@ mod kubernetes;
 mod neighbours;
 mod published;
 mod saved;
+mod secrets;
 mod tenants;
 
 /// A repository without errors, which tests then change.

@@ -15,6 +15,12 @@ use crate::substitution::{self, Piece, Variable};
 
 const UNKNOWN_VARIABLE: &str = "unknown-variable";
 
+/// The message and the help for all findings about variables in a Secret.
+const IN_SECRET: (&str, &str) = (
+    "this value of a Secret has a `${…}` that QONNECT cannot replace",
+    "for a literal `${` write `$${`; a variable of a component needs `expose` there and `dependsOn` here",
+);
+
 /// Reports variables that cannot be replaced, and warns of names that look like variables and are none.
 pub(super) fn check(
     object: &Value,
@@ -28,6 +34,12 @@ pub(super) fn check(
     // If a component could not be read, it is unknown which Service it exposes.
     let certain = !findings.is_repaired(&document, |_| true);
     let interpreted = ObjectId::of(object).is_some_and(|id| is_interpreted(&id));
+    // Any name in `${…}` may be part of a password.
+    let secret = object["kind"].as_str().is_some_and(|kind| kind.eq_ignore_ascii_case("Secret"));
+    let told = |message: String, help: String| match secret {
+        true => (IN_SECRET.0.to_owned(), IN_SECRET.1.to_owned()),
+        false => (message, help),
+    };
     let mut steps = Vec::new();
     walk(object, &mut steps, &mut |steps, text| {
         if !text.contains("${") {
@@ -37,6 +49,7 @@ pub(super) fn check(
         for piece in substitution::pieces(text) {
             let Some((code, message, help)) = variable(piece, component, all) else { continue };
             if certain || code == UNKNOWN_VARIABLE {
+                let (message, help) = told(message, help);
                 findings.error(place.origin, code, pointer(), message).help(help);
             }
         }
@@ -45,6 +58,7 @@ pub(super) fn check(
         {
             let written = quoted(&format!("${{{name}}}"));
             let message = format!("{written} stays as it is written: it is no variable of QONNECT");
+            let (message, help) = told(message, help);
             findings.warning(place.origin, UNKNOWN_VARIABLE, pointer(), message).help(help);
         }
     });

@@ -248,8 +248,9 @@ impl<'a> Composer<'a> {
             Some(rest) => rest.len()..before.len(),
             None => value.clone(),
         };
-        let message = format!("the tag `{original}` is unknown");
-        let help = Some("remove the tag: values are plain YAML".into());
+        // The tag is not named: it may be a password without quotes.
+        let message = "a word that begins with `!` is a tag of YAML, and this tag is unknown".into();
+        let help = Some("put the value in quotes, or remove the tag".into());
         self.faults.push(Fault { code: "unknown-tag", range, message, help });
     }
 

@@ -26,7 +26,15 @@ pub(super) fn explain(error: &ScanError, text: &str, limits: &Limits) -> Fault {
             }
             let help = matches!(kind, ErrorKind::SimpleKeyExpected | ErrorKind::ExpectedBlockMappingKey)
                 .then_some("is a colon missing, or is a line indented too far or too little?");
-            ("yaml-syntax", format!("invalid YAML: {kind}"), help)
+            match kind {
+                // The library would name the character, which may be part of a password.
+                ErrorKind::UnexpectedCharacter { .. } => (
+                    "yaml-syntax",
+                    "invalid YAML: unexpected character".into(),
+                    Some("put the value in quotes"),
+                ),
+                _ => ("yaml-syntax", format!("invalid YAML: {kind}"), help),
+            }
         }
     };
     let end = text[at..].chars().next().map_or(at, |c| at + c.len_utf8());

@@ -94,6 +94,7 @@ impl Walk<'_, '_> {
             Value::String(text) => format!("the text {}", quoted(text)),
             Value::Number(_) if self.secret => "a number".into(),
             Value::Number(number) => format!("the number {number}"),
+            Value::Bool(_) if self.secret => "true or false".into(),
             other => other.to_string(),
         };
         let help = match value {
@@ -131,7 +132,8 @@ impl Walk<'_, '_> {
         }
         match value {
             Value::String(text) if is_label && !text.contains("${") && !names::is_label(text) => {
-                let message = format!("{} is not a valid value of a label", quoted(text));
+                let value = if self.secret { "this".into() } else { quoted(text) };
+                let message = format!("{value} is not a valid value of a label");
                 self.error("invalid-value", message).help(names::LABEL_HELP);
             }
             value => self.value(value, Form::Text),
