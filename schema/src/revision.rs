@@ -12,6 +12,10 @@ use crate::manifest::Manifest;
 use crate::volumes::{self, Claim};
 use crate::{Application, Cluster, FleetSpec, Signals, Tenant, layout};
 
+pub(crate) mod clusters;
+pub mod hosts;
+pub mod quota;
+
 /// Returns the short form of a commit id, its first seven characters, as Git shows it.
 pub fn short_commit(commit: &str) -> &str {
     commit.get(..7).unwrap_or(commit)
@@ -45,6 +49,28 @@ impl Revision {
     /// Every cluster runs the newest good version.
     pub fn source(&self, application: &str, _cluster: &str) -> Option<&Arc<ApplicationSource>> {
         self.applications.get(application)
+    }
+
+    /// Returns the tenant of an application.
+    pub fn tenant(&self, application: &str) -> Option<&Tenant> {
+        self.tenants.values().find(|tenant| tenant.has_application(application))
+    }
+
+    /// Returns the version of an application in an older revision, restricted to the clusters that its tenant has in this one.
+    pub fn carry_over(&self, application: &str, older: &Self) -> Option<Arc<ApplicationSource>> {
+        let mut source = older.applications.get(application)?.clone();
+        let [old, new] = [older, self].map(|revision| {
+            revision
+                .tenant(application)
+                .map(|tenant| tenant.spec.cluster_selector.clone())
+                .unwrap_or_default()
+        });
+        if old != new {
+            for component in &mut Arc::make_mut(&mut source).application.spec.components {
+                clusters::restrict(&mut component.cluster_selector, &old, &new);
+            }
+        }
+        Some(source)
     }
 }
 

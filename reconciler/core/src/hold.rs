@@ -20,6 +20,7 @@ use crate::knowledge::{Good, Knowledge};
 use crate::text::name_first;
 
 mod claims;
+mod tenants;
 #[cfg(test)]
 mod tests;
 
@@ -44,7 +45,7 @@ pub struct Candidate {
     pub distrust: Option<String>,
     /// The applications that have errors.
     pub faulty: BTreeSet<String>,
-    /// Those that would be right without an object or a node port that another application has, too.
+    /// Those whose errors depend on what ran before: about an object, a node port, a wide host or a quota.
     pub conflicting: BTreeMap<String, Arc<ApplicationSource>>,
     /// The consents to removals in the history of the commit. A consent that was already in the history of an earlier good
     /// revision is used up.
@@ -119,7 +120,9 @@ impl Effective {
         knowledge: &Knowledge,
     ) -> Self {
         let before = Revision { applications: older.clone(), ..base.revision.clone() };
-        let before = Self { revision: Arc::new(before), frozen: BTreeSet::new() };
+        // All other applications that are placed were accepted as they are in `base`, and keep what they have there.
+        let frozen = knowledge.placements.keys().filter(|name| !older.contains_key(*name)).cloned().collect();
+        let before = Self { revision: Arc::new(before), frozen };
         for name in older.keys() {
             base.revision.applications.remove(name);
             base.conflicting.remove(name);
@@ -132,7 +135,14 @@ impl Effective {
 
 /// Judges a commit. `before` is the revision that the leads plan from so far.
 pub fn judge(candidate: &Candidate, before: Option<&Effective>, knowledge: &Knowledge) -> Judged {
-    let candidate = &claims::settle(candidate, before, knowledge);
+    let mut settled = claims::settle(candidate, before, knowledge);
+    let removals = Removals::count(&settled, before, knowledge);
+    let waits = removals.need_consent() && allowed(&settled, knowledge) < removals.components;
+    if waits && !settled.refused {
+        // What is not removed yet still counts towards its quota.
+        claims::Claims { before, knowledge }.hold_over_quota(&mut settled, &removals.applications);
+    }
+    let candidate = &settled;
     let mut record = RevisionRecord {
         commit: candidate.revision.commit.clone(),
         subject: candidate.subject.clone(),
@@ -161,9 +171,8 @@ pub fn judge(candidate: &Candidate, before: Option<&Effective>, knowledge: &Know
         record.findings.splice(0..0, occupied);
         return Judged { record, effective: None, provisional: true };
     }
-    let removals = Removals::count(candidate, before, knowledge);
     let mut stay = candidate.faulty.clone();
-    if removals.need_consent() && allowed(candidate, knowledge) < removals.components {
+    if waits {
         // Only the applications that lose components wait. They stay as they are, and the rest of the commit counts.
         record.verdict = Verdict::Waiting;
         record.message = removals.request();
@@ -173,7 +182,7 @@ pub fn judge(candidate: &Candidate, before: Option<&Effective>, knowledge: &Know
         record.verdict = Verdict::Held;
         record.message = held(candidate, before);
     }
-    let source = |name: &str| before?.revision.applications.get(name).cloned();
+    let source = |name: &str| candidate.revision.carry_over(name, &before?.revision);
     let effective = combined(candidate.revision.clone(), &stay, source, knowledge);
     Judged { record, effective: Some(effective), provisional: false }
 }

@@ -271,11 +271,15 @@ impl Spec {
         let mut older = BTreeMap::new();
         for commit in good.applications.values().collect::<BTreeSet<_>>() {
             // An application whose commit cannot be read is left out. The core then keeps it as it is deployed.
-            let Ok(checked) = self.mirror.commit(commit).and_then(|commit| self.check(&commit)) else {
+            let Ok(mut checked) = self.mirror.commit(commit).and_then(|commit| self.check(&commit)) else {
                 continue;
             };
-            let applications = checked.revision.applications.into_iter();
-            older.extend(applications.filter(|(name, _)| good.applications.get(name) == Some(commit)));
+            // These were accepted at that commit, although the commit alone does not tell it.
+            checked.revision.applications.append(&mut checked.conflicting);
+            for (name, _) in good.applications.iter().filter(|(_, at)| *at == commit) {
+                let source = base.revision.carry_over(name, &checked.revision);
+                older.extend(source.map(|source| (name.clone(), source)));
+            }
         }
         Ok(Some(Effective::restored(candidate(base, commit, Vec::new()), older, knowledge)))
     }

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::findings::{Findings, Origin};
 use super::fleet::Declared;
-use super::references::{expect_component, fits};
+use super::references::expect_component;
 use crate::documents::application::Component;
+use crate::revision::clusters::fits;
 
 pub(super) fn check(components: &[Component], fleet: &Declared, origin: Origin<'_>, findings: &mut Findings) {
     let names: BTreeSet<&str> = components.iter().map(|component| component.name.as_str()).collect();

@@ -6,12 +6,13 @@ use std::sync::Arc;
 use jiff::Timestamp;
 
 use super::application::{self, Read};
-use super::findings::Findings;
+use super::findings::{FINDINGS_MAX, Findings};
 use super::fleet::{self, Declared};
 use super::sources::{Sources, below};
 use super::{claims, quotas};
 use crate::diagnostic::Diagnostic;
 use crate::layout::APPLICATIONS;
+use crate::revision::hosts::WIDE_HOST;
 use crate::revision::{ApplicationSource, Revision};
 use crate::tree::{Entry, Tree};
 
@@ -32,8 +33,8 @@ pub struct Checked {
     pub refused: bool,
     /// The applications with errors, including unreadable ones. They stay at their last good revision.
     pub faulty: BTreeSet<String>,
-    /// Those faulty applications that would be right without an object or a node port that another application has, too. A single commit does
-    /// not tell who had it first.
+    /// Those faulty applications whose only errors are about an object, a node port, a wide host or a quota. A single commit does not tell
+    /// which application had it first.
     pub conflicting: BTreeMap<String, Arc<ApplicationSource>>,
 }
 
@@ -76,12 +77,18 @@ impl Checker {
         self.applications = applications;
         let read = |(name, known): (&String, &Known)| Some((name.clone(), known.read.clone()?));
         let applications: BTreeMap<String, Arc<Read>> = self.applications.iter().filter_map(read).collect();
-        quotas::check(&applications, &fleet, &mut findings);
         let faulty = |findings: &Findings| -> BTreeSet<String> {
             findings.errors().filter_map(|error| error.application.clone()).collect()
         };
-        let mut wrong = faulty(&findings);
-        wrong.extend(claims::check(&applications, &mut findings));
+        let own: Vec<(String, bool)> = findings
+            .errors()
+            .filter_map(|error| Some((error.application.clone()?, error.code == WIDE_HOST)))
+            .collect();
+        quotas::check(&applications, &fleet, &mut findings);
+        let mut wrong = claims::check(&applications, &mut findings);
+        // Leads judge a wide host by its finding, so that must not be among those that are cut off.
+        let all_kept = findings.errors().count() <= FINDINGS_MAX;
+        wrong.extend(own.into_iter().filter(|(_, is_wide)| !(*is_wide && all_kept)).map(|(name, _)| name));
         let faulty = faulty(&findings);
         let refused = findings.errors().any(|error| error.application.is_none());
         let (good, bad): (BTreeMap<_, _>, BTreeMap<_, _>) =

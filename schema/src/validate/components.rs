@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::findings::{Findings, Origin};
 use super::fleet::Declared;
-use super::references::{expect_component, fits};
+use super::references::expect_component;
 use super::scope::{allows_namespace, system_owner};
 use super::words::quoted;
 use super::{affinity, division};
 use crate::documents::application::{Application, Component, FIELDS, LabelOperator, TolerationOperator};
 use crate::layout;
 use crate::pointer::escape;
+use crate::revision::clusters::fits;
 
 pub(super) fn check(
     application: &Application,

@@ -2,8 +2,9 @@
 
 use super::findings::{Findings, Origin};
 use super::fleet::Declared;
-use crate::documents::application::{Component, Division, PACKED_MAX, Replicas};
+use crate::documents::application::{Component, Division, Replicas};
 use crate::manifest::Manifest;
+use crate::revision::clusters::clusters_max;
 use crate::{PartName, kinds};
 
 /// The maximum length of the value of a label. Each part of a divided component has its name as a label.
@@ -11,7 +12,7 @@ const NAME_CHARS_MAX: usize = 63;
 
 pub(super) fn check(components: &[Component], fleet: &Declared, origin: Origin<'_>, findings: &mut Findings) {
     for (index, component) in components.iter().enumerate() {
-        let most = clusters_max(component, fleet);
+        let most = clusters_max(component, fleet.clusters.len());
         if let Some(least) = component.min_available.filter(|least| *least > most) {
             let pointer = format!("/spec/components/{index}/minAvailable");
             let message =
@@ -32,17 +33,6 @@ pub(super) fn check(components: &[Component], fleet: &Declared, origin: Origin<'
                 .error(origin, "contradiction", format!("{at}/name"), message)
                 .help("remove `colocate`, or `replicas` and `spread`");
         }
-    }
-}
-
-/// Returns the highest number of clusters that the component may run on at once.
-fn clusters_max(component: &Component, fleet: &Declared) -> u32 {
-    let Replicas { division, clusters, weights } = component.replicas.clone().unwrap_or_default();
-    let spread = component.spread.as_ref().map_or(1, |spread| spread.min);
-    match division {
-        Division::All => u32::try_from(fleet.clusters.len()).unwrap_or(u32::MAX),
-        Division::Weighted => clusters.unwrap_or(weights.len() as u32).max(spread),
-        Division::Packed => clusters.unwrap_or(PACKED_MAX).max(spread),
     }
 }
 

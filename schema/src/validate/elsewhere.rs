@@ -7,10 +7,10 @@ use super::fleet::Declared;
 use super::hosts::{Services, texts};
 use super::objects::Object;
 use super::reads::{brings, reads};
-use super::references::fits;
 use super::{affinity, words::quoted};
 use crate::documents::application::{Application, Component, Division};
 use crate::manifest::Manifest;
+use crate::revision::clusters::fits;
 
 /// The objects of an application, and what decides where they are.
 pub(super) struct Neighbours<'a> {

@@ -8,7 +8,7 @@ use crate::tree::Tree;
 use crate::yaml::{self, Dialect, Fault, Limits, Node, Part, Range};
 
 /// The highest number of findings that are stored for a revision. Users fix the first ones first.
-const FINDINGS_MAX: usize = 1_000;
+pub(super) const FINDINGS_MAX: usize = 1_000;
 
 /// The document that a finding is about.
 #[derive(Debug, Clone, Copy)]

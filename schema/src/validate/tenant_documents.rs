@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::findings::{Findings, Origin};
+use super::tenants::hosts_overlap;
 use super::words::quoted;
 use crate::documents::tenant::Tenant;
 use crate::layout;
@@ -34,6 +35,33 @@ pub(super) fn check(tenants: &BTreeMap<String, Tenant>, findings: &mut Findings)
                         .error(origin, "two-tenants", pointer, message)
                         .help("name it in one of the two documents only");
                 }
+            }
+        }
+        // Only warnings: an error here would refuse every commit of a repository that works.
+        let mut warn = |pointer: String, what: String, other: &Tenant| {
+            findings
+                .warning(
+                    origin,
+                    "two-tenants",
+                    pointer,
+                    format!("{what} overlaps with the tenant `{}`", other.name()),
+                )
+                .help("the applications of both tenants may use it: give it to one of them only");
+        };
+        for (at, host) in tenant.spec.hosts.iter().flatten().enumerate() {
+            let theirs =
+                |other: &&Tenant| other.spec.hosts.iter().flatten().any(|one| hosts_overlap(host, one));
+            if let Some(other) = earlier().find(theirs) {
+                warn(format!("/spec/hosts/{at}"), format!("the host {}", quoted(host)), other);
+            }
+        }
+        for (at, namespace) in tenant.spec.namespaces.iter().enumerate() {
+            let theirs = |other: &&Tenant| {
+                other.name() != tenant.name()
+                    && other.spec.applications.iter().any(|one| overlap(namespace, one))
+            };
+            if let Some(other) = tenants.values().find(theirs) {
+                warn(format!("/spec/namespaces/{at}"), format!("the namespace {}", quoted(namespace)), other);
             }
         }
         if let Some(ports) = tenant.spec.node_ports {

@@ -1,6 +1,6 @@
 //! Checks that applications use only what belongs to their tenant or to nobody.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
@@ -8,11 +8,15 @@ use super::findings::{Findings, Origin};
 use super::fleet::Declared;
 use super::objects::Object;
 use super::words::quoted;
-use crate::documents::application::{Application, LabelOperator, LabelRequirement};
+use crate::Cluster;
+use crate::documents::application::Application;
 use crate::documents::selector::ClusterSelector;
 use crate::documents::tenant::Tenant;
 use crate::layout::{self, OWN_NAMESPACE};
-use crate::manifest::{Manifest, ObjectId};
+use crate::manifest::Manifest;
+use crate::revision::clusters::restrict;
+use crate::revision::hosts;
+use crate::substitution::{self, Piece, Variable};
 
 impl Declared {
     /// Returns the tenant of an application.
@@ -48,6 +52,10 @@ pub(super) fn check(
     if let Some(other) = fleet.other(name, |tenant| tenant.has_namespace(&namespace)) {
         let message = format!("the namespace `{namespace}` belongs to the tenant `{}`", other.name());
         findings.error(origin, "other-tenant", "/spec/namespace", message).help(help(other));
+    } else if let Some(tenant) = fleet.tenant(name).filter(|tenant| !tenant.has_namespace(&namespace)) {
+        let message =
+            format!("the namespace `{namespace}` does not belong to the tenant `{}`", tenant.name());
+        findings.warning(origin, "other-namespace", "/spec/namespace", message).help(help(tenant));
     }
     let tenant = fleet.tenant(name);
     let highest = tenant.map_or(0, |tenant| tenant.spec.max_priority);
@@ -73,7 +81,11 @@ pub(super) fn check(
     }
     if let Some(tenant) = tenant {
         for component in &mut application.spec.components {
-            restrict(&mut component.cluster_selector, &tenant.spec.cluster_selector);
+            restrict(
+                &mut component.cluster_selector,
+                &ClusterSelector::default(),
+                &tenant.spec.cluster_selector,
+            );
         }
         let own = Manifest { path: file.clone(), document: 0, object: namespace_of(tenant, &namespace) };
         // Of several labels with one name, the first counts. So the application cannot replace these.
@@ -131,19 +143,8 @@ fn check_object(
             ));
         }
     }
-    for (pointer, host) in hosts(id, body) {
-        let has = |tenant: &Tenant| {
-            tenant.spec.hosts.as_ref().is_some_and(|hosts| hosts.iter().any(|own| covers(own, host)))
-        };
-        let limited = fleet.tenant(name).filter(|tenant| tenant.spec.hosts.is_some() && !has(tenant));
-        if let Some(other) = fleet.other(name, has) {
-            let message = format!("the host {} belongs to the tenant `{}`", quoted(host), other.name());
-            findings.error(origin, "other-tenant", at(&pointer), message).help(help(other));
-        } else if let Some(tenant) = limited {
-            let message =
-                format!("the host {} does not belong to the tenant `{}`", quoted(host), tenant.name());
-            findings.error(origin, "other-host", at(&pointer), message).help(help(tenant));
-        }
+    for (pointer, host) in hosts::served(id, body) {
+        check_host(name, host, fleet, origin, at(&pointer), findings);
     }
     if (id.group.as_str(), id.kind.as_str()) == ("", "Service") {
         for (nth, port) in body["spec"]["ports"].as_array().into_iter().flatten().enumerate() {
@@ -184,26 +185,70 @@ fn node_port(
     }
 }
 
-/// Returns the host names that an Ingress or a route of the Gateway API serves, with their places.
-fn hosts<'a>(id: &ObjectId, object: &'a Value) -> Vec<(String, &'a str)> {
-    let texts = |list: &'a Value, at: &str| {
-        let texts = list.as_array().into_iter().flatten().enumerate();
-        let at = at.to_owned();
-        texts.filter_map(move |(nth, text)| Some((format!("{at}/{nth}"), text.as_str()?))).collect::<Vec<_>>()
-    };
-    let spec = &object["spec"];
-    match (id.group.as_str(), id.kind.as_str()) {
-        ("networking.k8s.io", "Ingress") => {
-            let rules = spec["rules"].as_array().into_iter().flatten().enumerate();
-            let rules = rules
-                .filter_map(|(nth, rule)| Some((format!("/spec/rules/{nth}/host"), rule["host"].as_str()?)));
-            let tls = spec["tls"].as_array().into_iter().flatten().enumerate();
-            let tls = tls.flat_map(|(nth, tls)| texts(&tls["hosts"], &format!("/spec/tls/{nth}/hosts")));
-            rules.chain(tls).collect()
+/// Checks a host that an application serves. `None` stands for all hosts.
+fn check_host(
+    name: &str,
+    host: Option<&str>,
+    fleet: &Declared,
+    origin: Origin<'_>,
+    pointer: String,
+    findings: &mut Findings,
+) {
+    let has = |tenant: &Tenant, host: &str| tenant.spec.hosts.iter().flatten().any(|own| covers(own, host));
+    let own = fleet.tenant(name);
+    let limited = own.filter(|tenant| tenant.spec.hosts.is_some());
+    if let Some(host) = host {
+        if let Some(other) = fleet.other(name, |tenant| has(tenant, host)) {
+            let message = format!("the host {} belongs to the tenant `{}`", quoted(host), other.name());
+            findings.error(origin, "other-tenant", pointer, message).help(help(other));
+            return;
         }
-        ("gateway.networking.k8s.io", _) => texts(&spec["hostnames"], "/spec/hostnames"),
-        _ => Vec::new(),
+        if let Some(tenant) = limited.filter(|tenant| !has(tenant, host)) {
+            let message =
+                format!("the host {} does not belong to the tenant `{}`", quoted(host), tenant.name());
+            findings.error(origin, "other-host", pointer, message).help(help(tenant));
+            return;
+        }
     }
+    let written = host.unwrap_or("*");
+    if limited.is_some_and(|tenant| has(tenant, written)) {
+        return;
+    }
+    let all: BTreeSet<String> = fleet.clusters.values().map(|cluster| rendered(written, cluster)).collect();
+    let reached =
+        fleet.tenants.values().filter(|other| own.map(Tenant::name) != Some(other.name())).find_map(
+            |other| {
+                let mut theirs = other.spec.hosts.iter().flatten();
+                let found = theirs.find(|theirs| all.iter().any(|host| hosts_overlap(theirs, host)))?;
+                Some(format!("{} of the tenant `{}`", quoted(found), other.name()))
+            },
+        );
+    let beyond = || limited.map(|tenant| format!("hosts that the tenant `{}` does not have", tenant.name()));
+    if let Some(reached) = reached.or_else(beyond) {
+        let subject =
+            host.map_or("a rule without a host".into(), |host| format!("the host {}", quoted(host)));
+        findings
+            .error(origin, hosts::WIDE_HOST, pointer, format!("{subject} can serve {reached}"))
+            .help("name hosts that belong to the tenant of this application, or to no tenant");
+    }
+}
+
+/// Returns a host as it is on a cluster. The address of a component is not known yet, so it becomes a wildcard.
+fn rendered(host: &str, cluster: &Cluster) -> String {
+    substitution::pieces(host).into_iter().fold(String::new(), |before, piece| match piece {
+        Piece::Text(text) => before + text,
+        Piece::Variable(Variable::ClusterName) => before + cluster.name(),
+        Piece::Variable(Variable::ClusterRegion) => {
+            before + cluster.spec.region.as_deref().unwrap_or_default()
+        }
+        Piece::Variable(Variable::ClusterTier) => before + cluster.spec.tier.as_str(),
+        Piece::Variable(_) | Piece::Unknown(_) => "*".into(),
+    })
+}
+
+/// Returns whether a request can match both hosts.
+pub(super) fn hosts_overlap(a: &str, b: &str) -> bool {
+    covers(a, b) || covers(b, a)
 }
 
 /// Returns whether a host name of a tenant, such as `*.example.org`, includes another one.
@@ -212,17 +257,6 @@ fn covers(own: &str, host: &str) -> bool {
         Some(domain) => host.ends_with(domain) && host.len() > domain.len(),
         None => own == host,
     }
-}
-
-/// Adds the requirements of a tenant to those of a component.
-fn restrict(selector: &mut ClusterSelector, tenant: &ClusterSelector) {
-    let labels = tenant.match_labels.iter().map(|(key, value)| LabelRequirement {
-        key: key.clone(),
-        operator: LabelOperator::In,
-        values: vec![value.clone()],
-    });
-    selector.match_expressions.extend(labels.chain(tenant.match_expressions.iter().cloned()));
-    selector.match_fields.extend(tenant.match_fields.iter().cloned());
 }
 
 /// Returns what the namespace of an application gets from its tenant.

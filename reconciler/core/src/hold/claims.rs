@@ -1,12 +1,14 @@
 //! Decides which application keeps what several claim: an object, a node port or a namespace. Who has it keeps it, and the newcomer is held.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use qonnect_schema::claims::{Conflict, conflicts, has};
 use qonnect_schema::diagnostic::{Diagnostic, Severity};
 use qonnect_schema::layout;
 use qonnect_schema::revision::ApplicationSource;
+use qonnect_schema::revision::hosts::WIDE_HOST;
+use qonnect_schema::revision::quota::OVER_QUOTA;
 
 use super::{Candidate, Effective};
 use crate::knowledge::Knowledge;
@@ -23,19 +25,31 @@ pub(super) fn settle(candidate: &Candidate, before: Option<&Effective>, knowledg
     };
     let validated: Vec<Diagnostic> = candidate.findings.extract_if(.., is_conflict).collect();
     candidate.faulty.retain(|name| !conflicting.contains_key(name));
-    let may_conflict = !conflicting.is_empty() || !candidate.faulty.is_empty();
+    let may_conflict = !conflicting.is_empty();
     candidate.revision.applications.extend(conflicting);
-    if may_conflict {
-        claims.hold_newcomers(&mut candidate, &validated);
+    let (hosts, validated): (Vec<_>, Vec<_>) = validated
+        .into_iter()
+        .filter(|finding| finding.code != OVER_QUOTA)
+        .partition(|finding| finding.code == WIDE_HOST);
+    claims.hold_new_hosts(&mut candidate, hosts);
+    // An application that is held goes back to a version with other claims. Each round holds one more, so the loop ends.
+    loop {
+        let held = candidate.faulty.len();
+        if may_conflict || held > 0 {
+            claims.hold_newcomers(&mut candidate, &validated);
+        }
+        claims.hold_intruders(&mut candidate);
+        claims.hold_over_quota(&mut candidate, &BTreeSet::new());
+        if candidate.faulty.len() == held {
+            return candidate;
+        }
     }
-    claims.hold_intruders(&mut candidate);
-    candidate
 }
 
 /// What was there before the commit.
-struct Claims<'a> {
-    before: Option<&'a Effective>,
-    knowledge: &'a Knowledge,
+pub(super) struct Claims<'a> {
+    pub(super) before: Option<&'a Effective>,
+    pub(super) knowledge: &'a Knowledge,
 }
 
 /// An application and one of its components.
@@ -43,8 +57,14 @@ type Holder = (String, String);
 
 impl Claims<'_> {
     /// Returns the source of an application before the commit.
-    fn source(&self, name: &str) -> Option<Arc<ApplicationSource>> {
+    pub(super) fn source(&self, name: &str) -> Option<Arc<ApplicationSource>> {
         self.before?.revision.applications.get(name).cloned()
+    }
+
+    /// Returns whether an application runs in a version that is not known. It is taken to have what it claims.
+    pub(super) fn runs_unread(&self, name: &str) -> bool {
+        self.knowledge.placements.contains_key(name)
+            && self.before.is_none_or(|before| before.frozen.contains(name))
     }
 
     /// Returns which application of a conflict has to give way, and who keeps the thing. `None`: both are held already.
@@ -114,25 +134,32 @@ impl Claims<'_> {
         if self.before.is_none() && self.knowledge.placements.is_empty() {
             return;
         }
-        let mut owners: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        // By namespace: the applications that were there and stay, and those that come.
+        let mut users: BTreeMap<String, (Vec<String>, Vec<String>)> = BTreeMap::new();
         for (name, source) in &candidate.revision.applications {
-            owners.entry(source.namespace().to_owned()).or_default().push(name.clone());
+            let was_there = self.runs_unread(name)
+                || self.source(name).is_some_and(|old| old.namespace() == source.namespace());
+            let (residents, newcomers) = users.entry(source.namespace().to_owned()).or_default();
+            let list = if was_there { residents } else { newcomers };
+            list.push(name.clone());
         }
-        let was_there = |name: &String, namespace: &str| match self.before {
-            Some(_) => self.source(name).is_some_and(|source| source.namespace() == namespace),
-            None => self.knowledge.placements.contains_key(name),
-        };
-        for (namespace, names) in owners.into_iter().filter(|(_, names)| names.len() > 1) {
-            let allowed = |name: &String| {
-                let tenant = candidate.revision.tenants.values().find(|tenant| tenant.has_application(name));
-                tenant.is_some_and(|tenant| tenant.has_namespace(&namespace))
+        for name in &candidate.faulty {
+            let namespace = self.source(name).map(|source| source.namespace().to_owned());
+            if let Some(namespace) = namespace.or_else(|| self.runs_unread(name).then(|| name.clone())) {
+                users.entry(namespace).or_default().0.push(name.clone());
+            }
+        }
+        for (namespace, (residents, newcomers)) in users {
+            let may_enter = |name: &String| {
+                let tenant =
+                    candidate.revision.tenant(name).filter(|tenant| tenant.has_namespace(&namespace));
+                (residents.is_empty() && *name == namespace)
+                    || tenant
+                        .is_some_and(|tenant| residents.iter().all(|other| tenant.has_application(other)))
             };
-            let intruders: Vec<&String> = names
-                .iter()
-                .filter(|name| **name != namespace && !was_there(name, &namespace) && !allowed(name))
-                .collect();
-            let Some(owner) = names.iter().find(|name| !intruders.contains(name)) else { continue };
-            for name in intruders {
+            let (guests, intruders): (Vec<String>, Vec<String>) = newcomers.into_iter().partition(may_enter);
+            let Some(owner) = residents.first().or(guests.first()) else { continue };
+            for name in &intruders {
                 candidate.findings.push(Diagnostic {
                     severity: Severity::Error,
                     code: "other-namespace".into(),
@@ -141,7 +168,7 @@ impl Claims<'_> {
                     pointer: "/spec/namespace".into(),
                     message: format!("the namespace `{namespace}` belongs to the application `{owner}`"),
                     help: Some(format!(
-                        "leave `namespace` out, or let a `Tenant` with both applications list the namespace in `{}/`",
+                        "choose another `namespace`, or let a `Tenant` with both applications list the namespace in `{}/`",
                         layout::TENANTS
                     )),
                     application: Some(name.clone()),

@@ -8,6 +8,8 @@ use serde_json::json;
 
 use super::*;
 
+mod tenants;
+
 fn source(name: &str, commit: &str, components: &[&str]) -> Arc<ApplicationSource> {
     let component = |name: &&str| serde_json::from_value(json!({"name": name, "manifests": ["m"]})).unwrap();
     let spec = ApplicationSpec {
@@ -250,7 +252,7 @@ fn who_has_an_object_keeps_it_whatever_the_names_are() {
     assert_eq!(commits(&effective), expected);
     // Another lead reads the same from the commits.
     let older = BTreeMap::from([("aaa".to_owned(), before.revision.applications["aaa"].clone())]);
-    assert_eq!(commits(&Effective::restored(candidate, older, &Knowledge::default())), expected);
+    assert_eq!(commits(&Effective::restored(candidate, older, &placed("victim", "fog"))), expected);
 }
 
 #[test]

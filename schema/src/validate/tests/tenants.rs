@@ -118,7 +118,25 @@ fn an_application_uses_only_what_belongs_to_its_tenant_or_to_nobody() {
             &["over-quota /metadata/name"],
         ),
         ("{applications: [shop], quota: {pods: 1, cpu: 1}}", "{applications: [bank]}", same, &[]),
+        (
+            "{applications: [shop]}",
+            "{applications: [bank]}",
+            |r| r.replace(APPLICATION, "spec:", "spec:\n  namespace: vault"),
+            &["other-namespace /spec/namespace"],
+        ),
         // Errors in the documents themselves.
+        (
+            "{applications: [shop], hosts: [pay.example.org]}",
+            "{applications: [bank], hosts: [\"*.example.org\"]}",
+            same,
+            &["two-tenants /spec/hosts/0"],
+        ),
+        (
+            "{applications: [shop], namespaces: [bank]}",
+            "{applications: [bank]}",
+            same,
+            &["two-tenants /spec/namespaces/0"],
+        ),
         ("{applications: [shop]}", "{applications: [\"sh*\"]}", same, &["two-tenants /spec/applications/0"]),
         (
             "{applications: [shop]}",
@@ -158,4 +176,42 @@ fn the_clusters_and_the_pod_security_of_a_tenant_apply_to_its_applications() {
         "{name: web, annotations: {qonnect.io/service-account: root}}\ndata",
     );
     assert!(chosen.check().faulty.contains("shop"), "no application chooses its account itself");
+}
+
+#[test]
+fn a_host_counts_with_all_that_it_can_serve() {
+    for (rule, is_wide) in [
+        ("{host: \"${cluster.name}.example.org\"}", true),
+        ("{host: \"*.example.org\"}", true),
+        ("{}", true),
+        ("{host: \"${cluster.region}.example.org\"}", false),
+    ] {
+        let ingress = format!(
+            "---\napiVersion: networking.k8s.io/v1\nkind: Ingress\nmetadata: {{name: web}}\nspec: {{rules: [{rule}]}}\n"
+        );
+        let bank = tenant("bank", "{applications: [bank], hosts: [north.example.org]}");
+        let checked = Repository::good().append(WEB, &ingress).write(BANK, &bank).check();
+        assert_eq!(checked.findings.iter().any(|found| found.code == "wide-host"), is_wide, "{rule}");
+        assert_eq!(checked.conflicting.contains_key("shop"), is_wide, "{rule}");
+    }
+}
+
+#[test]
+fn a_quota_counts_jobs_autoscalers_and_all_clusters() {
+    let job = "---\napiVersion: batch/v1\nkind: Job\nmetadata: {name: x}\nspec: {parallelism: 50, template: {spec: \
+               {restartPolicy: Never, containers: [{name: a, image: b}]}}}\n";
+    let scaler = "---\napiVersion: autoscaling/v2\nkind: HorizontalPodAutoscaler\nmetadata: {name: x}\nspec: \
+                  {maxReplicas: 50, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}}\n";
+    let good = Repository::good().write(MALL, &tenant("mall", "{applications: [shop], quota: {pods: 1}}"));
+    for (repository, pods) in [
+        (good.clone().append(WEB, job), "51 pods"),
+        (good.clone().append(WEB, scaler), "50 pods"),
+        (good.replace(APPLICATION, "tiers: [cloud]", "replicas: {division: all}"), "2 pods"),
+    ] {
+        let checked = repository.check();
+        let says = |found: &Diagnostic| found.code == "over-quota" && found.message.contains(pods);
+        assert!(checked.findings.iter().any(says), "{pods}: {:?}", checked.findings);
+        // The leads need the source, because it may run already.
+        assert!(checked.faulty.contains("shop") && checked.conflicting.contains_key("shop"), "{pods}");
+    }
 }

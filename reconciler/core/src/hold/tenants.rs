@@ -1,0 +1,87 @@
+//! Holds applications that go beyond the quota or the hosts of their tenant. What runs already goes on, with a warning.
+
+use std::collections::BTreeSet;
+
+use qonnect_schema::diagnostic::{Diagnostic, Severity};
+use qonnect_schema::layout;
+use qonnect_schema::revision::quota::{self, Demand};
+use qonnect_schema::revision::{ApplicationSource, hosts};
+
+use super::Candidate;
+use super::claims::Claims;
+
+impl Claims<'_> {
+    /// Holds applications that add more than their quota has room for. Held and `waiting` ones count with the version that runs.
+    pub(super) fn hold_over_quota(&self, candidate: &mut Candidate, waiting: &BTreeSet<String>) {
+        candidate
+            .findings
+            .retain(|found| found.code != quota::OVER_QUOTA || found.severity == Severity::Error);
+        let revision = &candidate.revision;
+        let count = |source: &ApplicationSource| {
+            quota::requested(&source.application, &source.manifests, &revision.clusters)
+        };
+        let mut findings = Vec::new();
+        for tenant in revision.tenants.values().filter(|tenant| tenant.spec.quota.is_some()) {
+            let all = revision.applications.keys().chain(&candidate.faulty).chain(waiting);
+            let names: BTreeSet<&str> =
+                all.map(String::as_str).filter(|name| tenant.has_application(name)).collect();
+            let mut demands = Vec::new();
+            for name in names {
+                let old = self.before.and_then(|before| revision.carry_over(name, &before.revision));
+                let old = old.as_deref().map(count);
+                let new = revision.applications.get(name).filter(|_| !waiting.contains(name));
+                if let Some(wants) = new.map(|source| count(source)).or(old) {
+                    let runs = old.or(self.runs_unread(name).then_some(wants));
+                    demands.push(Demand { application: name, runs, wants });
+                }
+            }
+            let admission = quota::admit(tenant, demands);
+            findings.extend(
+                admission
+                    .refused
+                    .into_iter()
+                    .map(|(name, message)| over_quota(layout::application(&name), message, Some(name))),
+            );
+            let file = format!("{}/{}.yaml", layout::TENANTS, tenant.name());
+            findings.extend(admission.excess.map(|message| over_quota(file, message, None)));
+        }
+        report(candidate, findings);
+    }
+
+    /// Holds the applications of these findings about wide hosts, unless they serve all their hosts already.
+    pub(super) fn hold_new_hosts(&self, candidate: &mut Candidate, mut findings: Vec<Diagnostic>) {
+        for finding in &mut findings {
+            let name = finding.application.as_deref().unwrap_or_default();
+            let Some(new) = candidate.revision.applications.get(name) else { continue };
+            let old = self.source(name);
+            if self.runs_unread(name) || old.is_some_and(|old| hosts::of(new).is_subset(&hosts::of(&old))) {
+                finding.severity = Severity::Warning;
+            }
+        }
+        report(candidate, findings);
+    }
+}
+
+/// Returns an error in an application, or a warning about the tenant as a whole.
+fn over_quota(file: String, message: String, application: Option<String>) -> Diagnostic {
+    Diagnostic {
+        severity: if application.is_some() { Severity::Error } else { Severity::Warning },
+        code: quota::OVER_QUOTA.into(),
+        file,
+        place: None,
+        pointer: String::new(),
+        message,
+        help: Some(quota::HELP.into()),
+        application,
+    }
+}
+
+/// Adds findings to a candidate, and holds the applications with errors.
+fn report(candidate: &mut Candidate, findings: Vec<Diagnostic>) {
+    let errors = findings.iter().filter(|finding| finding.severity == Severity::Error);
+    for name in errors.filter_map(|finding| finding.application.as_ref()) {
+        candidate.revision.applications.remove(name);
+        candidate.faulty.insert(name.clone());
+    }
+    candidate.findings.extend(findings);
+}

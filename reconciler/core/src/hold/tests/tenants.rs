@@ -1,0 +1,134 @@
+//! What runs keeps its quota, its namespace and its hosts, and the newcomer is held.
+
+use serde_json::Value;
+
+use super::*;
+
+fn with(name: &str, commit: &str, object: Value) -> Arc<ApplicationSource> {
+    let mut source = ApplicationSource::clone(&source(name, commit, &["web"]));
+    let manifest = Manifest { path: "web.yaml".into(), document: 0, object };
+    source.manifests = Arc::new(BTreeMap::from([("web".into(), vec![manifest])]));
+    Arc::new(source)
+}
+
+fn pods(name: &str, commit: &str, replicas: u64) -> Arc<ApplicationSource> {
+    let spec = json!({"replicas": replicas, "template": {"spec": {"containers": []}}});
+    with(
+        name,
+        commit,
+        json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}),
+    )
+}
+
+fn under(spec: Value, mut candidate: Candidate) -> Candidate {
+    let tenant = qonnect_schema::Tenant::new("mall", serde_json::from_value(spec).unwrap());
+    candidate.revision.tenants.insert("mall".into(), tenant);
+    candidate
+}
+
+fn two_pods(candidate: Candidate) -> Candidate {
+    under(json!({"applications": ["*"], "quota": {"pods": 2}}), candidate)
+}
+
+fn first(candidate: &Candidate) -> Effective {
+    judge(candidate, None, &Knowledge::default()).effective.unwrap()
+}
+
+fn names_of(effective: &Effective) -> Vec<&str> {
+    effective.revision.applications.keys().map(String::as_str).collect()
+}
+
+#[test]
+fn the_newcomer_is_held_when_a_quota_is_full_also_after_a_change_of_leader() {
+    let (before, knowledge) = (first(&two_pods(of("r1", &[&pods("z", "r1", 2)]))), placed("z", "fog"));
+    // The validation holds the later one by name.
+    let mut second = two_pods(of("r2", &[&pods("a", "r2", 2)]));
+    second.faulty.insert("z".into());
+    second.conflicting.insert("z".into(), pods("z", "r2", 2));
+    assert_eq!(judge(&second, Some(&before), &knowledge).record.held, ["a"]);
+    assert_eq!(names_of(&Effective::restored(second, BTreeMap::new(), &knowledge)), ["z"]);
+}
+
+#[test]
+fn held_versions_and_removals_that_wait_count_towards_a_quota() {
+    let (before, knowledge) = (first(&two_pods(of("r1", &[&pods("z", "r1", 2)]))), placed("z", "fog"));
+    let removed = two_pods(of("r2", &[&pods("a", "r2", 2)]));
+    let broken = Candidate { faulty: BTreeSet::from(["z".to_owned()]), ..removed.clone() };
+    for candidate in [removed, broken] {
+        assert_eq!(names_of(&judge(&candidate, Some(&before), &knowledge).effective.unwrap()), ["z"]);
+    }
+}
+
+#[test]
+fn what_runs_above_its_quota_goes_on_with_a_warning_but_cannot_grow() {
+    let knowledge = placed("z", "fog");
+    let before = Effective::restored(two_pods(of("r1", &[&pods("z", "r1", 5)])), BTreeMap::new(), &knowledge);
+    assert_eq!(names_of(&before), ["z"]);
+    let record = |replicas| {
+        judge(&two_pods(of("r2", &[&pods("z", "r2", replicas)])), Some(&before), &knowledge).record
+    };
+    let same = record(5);
+    assert_eq!((same.verdict, same.findings.len()), (Verdict::Accepted, 1));
+    assert_eq!(record(6).verdict, Verdict::Held);
+}
+
+#[test]
+fn a_held_application_keeps_its_namespace() {
+    let before = first(&of("r1", &[&bringing("bank", "r1", None, "web")]));
+    let mut second = of("r2", &[&bringing("evil", "r2", Some("bank"), "evil")]);
+    second.faulty.insert("bank".into());
+    assert_eq!(judge(&second, Some(&before), &Knowledge::default()).record.held, ["bank", "evil"]);
+}
+
+#[test]
+fn the_name_of_an_application_does_not_open_the_namespace_of_another_one() {
+    let bank = bringing("bank", "r2", Some("vault"), "web");
+    let second = of("r2", &[&bank, &bringing("vault", "r2", None, "evil")]);
+    let (before, knowledge) = (first(&of("r1", &[&bank])), placed("bank", "fog"));
+    assert_eq!(judge(&second, Some(&before), &knowledge).record.held, ["vault"]);
+    assert_eq!(names_of(&Effective::restored(second, BTreeMap::new(), &knowledge)), ["bank"]);
+}
+
+#[test]
+fn a_wide_host_holds_only_an_application_that_did_not_serve_it() {
+    let serving = |commit: &str, host: &str| {
+        let (version, spec) = ("networking.k8s.io/v1", json!({"rules": [{"host": host}]}));
+        with(
+            "a",
+            commit,
+            json!({"apiVersion": version, "kind": "Ingress", "metadata": {"name": "web"}, "spec": spec}),
+        )
+    };
+    let mut second = of("r2", &[]);
+    second.faulty.insert("a".into());
+    second.conflicting.insert("a".into(), serving("r2", "*.example.org"));
+    second.findings.push(Diagnostic {
+        severity: Severity::Error,
+        code: "wide-host".into(),
+        file: String::new(),
+        place: None,
+        pointer: String::new(),
+        message: String::new(),
+        help: None,
+        application: Some("a".into()),
+    });
+    for (host, verdict) in [("*.example.org", Verdict::Accepted), ("a.example.org", Verdict::Held)] {
+        let before = first(&of("r1", &[&serving("r1", host)]));
+        let record = judge(&second, Some(&before), &Knowledge::default()).record;
+        assert_eq!((record.verdict, record.findings.len()), (verdict, 1));
+    }
+}
+
+#[test]
+fn a_held_application_follows_the_cluster_selector_of_its_tenant() {
+    let mut before = effective("r1", &["a"]);
+    for site in ["berlin", "paris"] {
+        let spec = json!({"applications": ["a"], "clusterSelector": {"matchLabels": {"site": site}}});
+        let broken =
+            Candidate { faulty: BTreeSet::from(["a".to_owned()]), ..under(spec, candidate(site, &[])) };
+        before = judge(&broken, Some(&before), &Knowledge::default()).effective.unwrap();
+        let selector = &before.revision.applications["a"].application.spec.components[0].cluster_selector;
+        assert_eq!(selector.match_expressions.len(), 1);
+        assert_eq!(selector.match_expressions[0].values, [site]);
+    }
+}
