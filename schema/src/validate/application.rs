@@ -11,8 +11,11 @@ use super::sources::{below, is_yaml};
 use super::{components, document, kubernetes, tenants};
 use crate::json_schema::Kind;
 use crate::manifest::Manifest;
-use crate::tree::{Entry, Tree};
+use crate::tree::{BYTES_MAX, DEPTH_MAX, Entry, FILES_MAX, Tree};
 use crate::{Application, layout};
+
+/// The most objects that leads publish of one application for one cluster.
+const OBJECTS_MAX: usize = crate::folder::FILES_MAX / 4;
 
 /// An application whose document could be read, even if there are findings.
 #[derive(Debug)]
@@ -32,6 +35,17 @@ pub(super) fn read(
     findings: &mut Findings,
 ) -> Option<Read> {
     let folder = format!("{}/{name}", layout::APPLICATIONS);
+    if tree.get(&folder) == Some(&Entry::LEFT_OUT) {
+        let message = format!(
+            "this folder is not read: it goes more than {DEPTH_MAX} folders deep, or it is the largest in a repository with more than \
+             {FILES_MAX} files or {} MiB",
+            BYTES_MAX >> 20
+        );
+        findings
+            .file_error(Origin::document(&folder, Some(name)), "folder-too-large", message)
+            .help("keep only `application.yaml` and manifests in it");
+        return None;
+    }
     if let Some(entry @ (Entry::Link(_) | Entry::TooLarge(_))) = tree.get(&folder) {
         document::bytes(entry, Origin::document(&folder, Some(name)), findings);
         return None;
@@ -50,7 +64,33 @@ pub(super) fn read(
     let Manifests { mut by_component, objects, defined, .. } = manifests;
     tenants::check(name, &mut application, &objects, &mut by_component, fleet, findings);
     kubernetes::check_custom(&by_component, &objects, fleet.spec.kubernetes, findings);
+    count_objects(&by_component, origin, findings);
     Some(Read { application, manifests: by_component.into(), objects, defined })
+}
+
+/// Reports more objects than an application may have on one cluster. It is only a warning if its components can run on different ones.
+fn count_objects(
+    by_component: &BTreeMap<String, Vec<Manifest>>,
+    origin: Origin<'_>,
+    findings: &mut Findings,
+) {
+    let counts = by_component
+        .iter()
+        .filter(|(name, _)| !matches!(name.as_str(), layout::OWN_NAMESPACE | layout::SHARED));
+    let counts: Vec<usize> = counts.map(|(_, manifests)| manifests.len()).collect();
+    // Each cluster also gets the namespace and the shared objects.
+    let common = 1 + by_component.get(layout::SHARED).map_or(0, Vec::len);
+    let all = common + counts.iter().sum::<usize>();
+    if all > OBJECTS_MAX {
+        let message = format!(
+            "the application has {all} objects with its namespace, and may have {OBJECTS_MAX} on one cluster"
+        );
+        let finding = match counts.iter().any(|count| common + count > OBJECTS_MAX) {
+            true => findings.error(origin, "too-many-objects", "/metadata/name", message),
+            false => findings.warning(origin, "too-many-objects", "/metadata/name", message),
+        };
+        finding.help("divide it into several applications");
+    }
 }
 
 /// Reports a folder without `application.yaml`. This must be a mistake, because an application is removed by removing

@@ -195,6 +195,21 @@ fn an_error_in_the_fleet_refuses_the_revision_and_has_a_position() {
 }
 
 #[test]
+fn an_application_that_is_left_out_or_has_too_many_objects_is_held_back() {
+    let checked = Repository::good().put("apps/deep", Entry::LEFT_OUT).check();
+    assert_eq!(checked.findings[0].code, "folder-too-large");
+    assert!(checked.faulty.contains("deep") && checked.revision.applications.contains_key("shop"));
+
+    let item = |nth: usize| format!("- {{metadata: {{name: c{nth}}}}}\n");
+    let items: String = (0..5_000).map(item).collect();
+    let list = format!("apiVersion: v1\nkind: ConfigMapList\nitems:\n{items}");
+    assert_eq!(
+        Repository::good().write("apps/shop/db/many.yaml", &list).findings(),
+        ["error too-many-objects apps/shop/application.yaml:3:18 /metadata/name"]
+    );
+}
+
+#[test]
 fn a_warning_holds_back_nothing() {
     for (spoil, wanted) in WARNING_CASES {
         let repository = spoil(Repository::good());

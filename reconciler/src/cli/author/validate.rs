@@ -101,11 +101,11 @@ impl Results {
     fn check(&mut self, root: &Path, paths: &[String]) -> anyhow::Result<()> {
         let tree = files::tree(root)?;
         for path in paths {
-            if !tree.keys().any(|file| contains(path, file)) {
+            if !tree.keys().any(|file| concerns(path, file)) {
                 bail!("{} contains no files of QONNECT", root.join(path).display());
             }
         }
-        let is_selected = |file: &str| paths.iter().any(|path| contains(path, file));
+        let is_selected = |file: &str| paths.iter().any(|path| concerns(path, file));
         let checked = validate::repository(&tree, "", Timestamp::UNIX_EPOCH);
         let paths = DisplayPaths::new(root);
         for mut finding in
@@ -127,6 +127,11 @@ impl Results {
     fn count(&self, severity: Severity) -> usize {
         self.findings.iter().filter(|finding| finding.severity == severity).count()
     }
+}
+
+/// Returns whether `file` is selected, or stands for the folder around the selection, as for an application that is left out.
+fn concerns(selected: &str, file: &str) -> bool {
+    contains(selected, file) || contains(file, selected)
 }
 
 /// Returns whether `file` is the selected file, or is inside the selected folder. An empty selection is the root.

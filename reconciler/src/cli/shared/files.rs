@@ -1,39 +1,69 @@
 //! Reads a folder on disk as a [`Tree`], within limits and without following symbolic links.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, Read};
 use std::path::Path;
 
 use anyhow::{Context as _, anyhow, bail, ensure};
-use qonnect_schema::tree::{Entry, Tree};
+use qonnect_schema::tree::{
+    BYTES_MAX, DEPTH_MAX, Entry, FILES_MAX, LISTED_FACTOR, Tree, application_folder, leave_out,
+};
 use qonnect_schema::{layout, yaml};
 
-/// The most files. A folder with more is not a repository of documents.
-const FILES_MAX: usize = 200_000;
-/// The most bytes of all files together.
-const BYTES_MAX: u64 = 1 << 30;
-/// The most levels of folders. Git's own tools handle as many.
-const DEPTH_MAX: usize = 64;
+/// The largest file that is read.
+const FILE_BYTES_MAX: u64 = yaml::Limits::MANIFESTS.bytes as u64;
 
 /// Reads the parts of a repository that QONNECT uses: the files at its root, `clusters/`, `signals/` and `apps/`.
+///
+/// Like the leads, it leaves out applications that are too deep or too large.
 pub(crate) fn tree(root: &Path) -> anyhow::Result<Tree> {
     let meta = fs::metadata(root).with_context(|| cannot_read(root))?;
     ensure!(meta.is_dir(), "{} is not a folder; name the root of a repository", root.display());
-    let mut reader = Reader { root, tree: Tree::new(), bytes: 0 };
-    reader.folder(root, "", 1)?;
-    Ok(reader.tree)
+    let mut reader = Reader { root, files: Vec::new(), too_deep: BTreeSet::new() };
+    reader.folder(root, "", 0)?;
+    let Reader { mut files, too_deep: mut left_out, .. } = reader;
+    files.retain(|file| application_folder(&file.path).is_none_or(|folder| !left_out.contains(folder)));
+    let many = leave_out(&mut files, FILES_MAX as u64, |file| (file.path.as_str(), 1));
+    left_out.extend(many.ok_or_else(|| too_much(root, format!("more than {FILES_MAX} files")))?);
+    let large = leave_out(&mut files, BYTES_MAX, |file| (file.path.as_str(), file.bytes));
+    left_out.extend(large.ok_or_else(|| too_much(root, format!("more than {} MiB", BYTES_MAX >> 20)))?);
+    let mut tree: Tree = left_out.into_iter().map(|folder| (folder, Entry::LEFT_OUT)).collect();
+    for Listed { path, is_link, .. } in files {
+        let full = root.join(&path);
+        let entry = match is_link {
+            true => {
+                fs::read_link(&full).map(|target| Entry::Link(target.to_string_lossy().as_bytes().into()))
+            }
+            false => file(&full),
+        };
+        tree.insert(path, entry.with_context(|| cannot_read(&full))?);
+    }
+    Ok(tree)
 }
 
 struct Reader<'a> {
     root: &'a Path,
-    tree: Tree,
+    files: Vec<Listed>,
+    /// The folders of the applications that are too deep.
+    too_deep: BTreeSet<String>,
+}
+
+/// A file or a link, before it is read.
+struct Listed {
+    path: String,
+    /// Zero for a file that is too large to be read.
     bytes: u64,
+    is_link: bool,
 }
 
 impl Reader<'_> {
     fn folder(&mut self, folder: &Path, prefix: &str, depth: usize) -> anyhow::Result<()> {
         if depth > DEPTH_MAX {
-            return Err(self.too_much(format!("folders more than {DEPTH_MAX} levels deep")));
+            let error = || too_much(self.root, format!("folders more than {DEPTH_MAX} levels deep"));
+            let application = application_folder(prefix).ok_or_else(error)?;
+            self.too_deep.insert(application.to_owned());
+            return Ok(());
         }
         for item in fs::read_dir(folder).with_context(|| cannot_read(folder))? {
             let item = item.with_context(|| cannot_read(folder))?;
@@ -48,33 +78,21 @@ impl Reader<'_> {
                     continue;
                 }
                 self.folder(&path, &format!("{inside}/"), depth + 1)?;
-            } else if kind.is_symlink() {
-                let target = fs::read_link(&path).with_context(|| cannot_read(&path))?;
-                self.insert(inside, Entry::Link(target.to_string_lossy().as_bytes().into()))?;
-            } else if kind.is_file() {
-                let entry = file(&path).with_context(|| cannot_read(&path))?;
-                self.insert(inside, entry)?;
+            } else if kind.is_symlink() || kind.is_file() {
+                let size = item.metadata().with_context(|| cannot_read(&path))?.len();
+                let bytes = if size > FILE_BYTES_MAX { 0 } else { size };
+                self.files.push(Listed { path: inside, bytes, is_link: kind.is_symlink() });
+                if self.files.len() > FILES_MAX * LISTED_FACTOR {
+                    return Err(too_much(self.root, format!("more than {FILES_MAX} files")));
+                }
             }
         }
         Ok(())
     }
+}
 
-    /// Adds an entry to the tree, unless that exceeds a limit.
-    fn insert(&mut self, path: String, entry: Entry) -> anyhow::Result<()> {
-        self.bytes += entry.bytes().map_or(0, |bytes| bytes.len() as u64);
-        self.tree.insert(path, entry);
-        if self.tree.len() > FILES_MAX {
-            return Err(self.too_much(format!("more than {FILES_MAX} files")));
-        }
-        if self.bytes > BYTES_MAX {
-            return Err(self.too_much(format!("more than {} MiB", BYTES_MAX >> 20)));
-        }
-        Ok(())
-    }
-
-    fn too_much(&self, what: String) -> anyhow::Error {
-        anyhow!("{} holds {what}; name the root of a repository of documents", self.root.display())
-    }
+fn too_much(root: &Path, what: String) -> anyhow::Error {
+    anyhow!("{} holds {what}; name the root of a repository of documents", root.display())
 }
 
 fn cannot_read(path: &Path) -> String {
@@ -83,7 +101,7 @@ fn cannot_read(path: &Path) -> String {
 
 /// Reads a file within the size limit for manifests. The limit also holds if the file grows meanwhile.
 fn file(path: &Path) -> io::Result<Entry> {
-    let limit = yaml::Limits::MANIFESTS.bytes as u64;
+    let limit = FILE_BYTES_MAX;
     let file = fs::File::open(path)?;
     let size = file.metadata()?.len();
     if size > limit {
@@ -92,4 +110,21 @@ fn file(path: &Path) -> io::Result<Entry> {
     let mut bytes = Vec::with_capacity(size as usize);
     file.take(limit + 1).read_to_end(&mut bytes)?;
     Ok(if bytes.len() as u64 > limit { Entry::TooLarge(bytes.len() as u64) } else { Entry::file(bytes) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_application_is_left_out_at_the_depth_at_which_leads_leave_it_out() {
+        let root = tempfile::tempdir().unwrap();
+        for (name, depth) in [("deep", DEPTH_MAX + 1), ("good", DEPTH_MAX)] {
+            let folder = root.path().join(format!("apps/{name}{}", "/a".repeat(depth - 2)));
+            fs::create_dir_all(&folder).unwrap();
+            fs::write(folder.join("file"), "x").unwrap();
+        }
+        let entries: Vec<Entry> = tree(root.path()).unwrap().into_values().collect();
+        assert_eq!(entries, [Entry::LEFT_OUT, Entry::file("x")]);
+    }
 }
