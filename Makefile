@@ -2,6 +2,8 @@
 
 CARGO   := cargo
 CLIPPY  := $(CARGO) clippy --workspace --all-targets
+# Clippy compiles our crates for the tests, and so lints them. `cargo clippy` would check all libraries once more, which takes minutes.
+LINTING := RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings $(CARGO)
 SOAK    := $(CARGO) test --release --workspace --locked
 # The classes of tests that need only Git, a C compiler and Rust, and those that need `make setup` and root.
 PORTABLE  := planning properties simulation integration tidy cli
@@ -31,7 +33,7 @@ install: ## Build both programs, and copy them to ~/.cargo/bin; BINDIR=folder na
 
 test: $(if $(filter $(INSTALLED),$(CLASSES)),setup) ## Run the checks and tests that need no root; CLASSES="planning tidy" selects classes
 	$(CARGO) fmt --all --check
-	$(CLIPPY) --locked -- -D warnings
+	$(LINTING) build --workspace --locked --bins --tests --bench figures
 	$(call test_classes,$(CLASSES),4,--lib --bins)
 	$(if $(LEFT_OUT),@echo 'Passed. Classes that were left out: $(LEFT_OUT).'; echo '$(THE_REST)')
 
@@ -42,13 +44,12 @@ test-all: test ## Run all tests, and install what they need; needs root on Debia
 	$(MAKE) --no-print-directory test-installed
 
 test-installed: setup ## Run only the tests that `make test` leaves out
-	$(CARGO) clippy --workspace --locked $(addprefix --test ,$(INSTALLED) soak) -- -D warnings
+	$(LINTING) build --workspace --locked --bins $(addprefix --test ,$(INSTALLED) soak)
 	$(call test_classes,$(INSTALLED),3)
 
 # Runs classes of tests, with a number of threads. Many tests wait for timers, so two cores carry more than two.
 define test_classes
-	$(CARGO) build --workspace --bins --locked
-	RUST_TEST_THREADS=$(or $(RUST_TEST_THREADS),$(2)) $(CARGO) test --workspace --locked --no-fail-fast $(3) $(addprefix --test ,$(1))
+	RUST_TEST_THREADS=$(or $(RUST_TEST_THREADS),$(2)) $(LINTING) test --workspace --locked --no-fail-fast $(3) $(addprefix --test ,$(1))
 	$(if $(filter e2e,$(1)),$(AS_INSTALLED) $(CURDIR)/tests/loopback-only.sh $(CURDIR)/target/debug/qonnect demo --exit)
 endef
 

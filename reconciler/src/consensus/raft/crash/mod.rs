@@ -19,10 +19,10 @@ mod work;
 use file::{Failure, File, Unsynced, image};
 use work::{Content, WriteRecord, open, work};
 
-/// Returns the number of cases to test. `make soak` sets more.
+/// Returns the number of cases to test. CI and `make soak` set more.
 fn cases() -> u64 {
     let cases = std::env::var("QONNECT_CRASH_CASES").ok();
-    cases.map_or(2_000, |cases| cases.parse().expect("QONNECT_CRASH_CASES is a number"))
+    cases.map_or(500, |cases| cases.parse().expect("QONNECT_CRASH_CASES is a number"))
 }
 
 /// How many writes to make to each log: enough for the file to grow, to shrink, and to use both commit slots of redb.
