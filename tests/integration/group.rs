@@ -121,6 +121,7 @@ async fn leads_can_be_added_and_removed_and_hand_over_the_leadership() {
     let group = leads.raft(&["status"]);
     assert!(!group.contains(&format!("{first} ")), "{group}");
     assert!(group.contains(&new.name) && group.contains(&second), "{group}");
+    leads.ready(&third).await;
     let registered = register(&leads.client(&[&third]), "fog-cost", 1).await;
     assert!(registered.is_ok(), "{registered:?}");
 }
