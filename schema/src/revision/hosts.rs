@@ -48,3 +48,16 @@ pub(crate) fn served<'a>(id: &ObjectId, object: &'a Value) -> Vec<(String, Optio
     }
     found
 }
+
+/// Returns whether a request can match both hosts.
+pub(crate) fn overlap(a: &str, b: &str) -> bool {
+    covers(a, b) || covers(b, a)
+}
+
+/// Returns whether a host name of a tenant, such as `*.example.org`, includes another one.
+pub(crate) fn covers(own: &str, host: &str) -> bool {
+    match own.strip_prefix('*') {
+        Some(domain) => host.ends_with(domain) && host.len() > domain.len(),
+        None => own == host,
+    }
+}

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::findings::{Findings, Origin};
-use super::tenants::hosts_overlap;
 use super::words::quoted;
 use crate::documents::tenant::Tenant;
 use crate::layout;
+use crate::revision::hosts;
 
 /// Reports what two tenants claim.
 pub(super) fn check(tenants: &BTreeMap<String, Tenant>, findings: &mut Findings) {
@@ -50,7 +50,7 @@ pub(super) fn check(tenants: &BTreeMap<String, Tenant>, findings: &mut Findings)
         };
         for (at, host) in tenant.spec.hosts.iter().flatten().enumerate() {
             let theirs =
-                |other: &&Tenant| other.spec.hosts.iter().flatten().any(|one| hosts_overlap(host, one));
+                |other: &&Tenant| other.spec.hosts.iter().flatten().any(|one| hosts::overlap(host, one));
             if let Some(other) = earlier().find(theirs) {
                 warn(format!("/spec/hosts/{at}"), format!("the host {}", quoted(host)), other);
             }

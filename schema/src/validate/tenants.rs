@@ -194,7 +194,8 @@ fn check_host(
     pointer: String,
     findings: &mut Findings,
 ) {
-    let has = |tenant: &Tenant, host: &str| tenant.spec.hosts.iter().flatten().any(|own| covers(own, host));
+    let has =
+        |tenant: &Tenant, host: &str| tenant.spec.hosts.iter().flatten().any(|own| hosts::covers(own, host));
     let own = fleet.tenant(name);
     let limited = own.filter(|tenant| tenant.spec.hosts.is_some());
     if let Some(host) = host {
@@ -219,7 +220,7 @@ fn check_host(
         fleet.tenants.values().filter(|other| own.map(Tenant::name) != Some(other.name())).find_map(
             |other| {
                 let mut theirs = other.spec.hosts.iter().flatten();
-                let found = theirs.find(|theirs| all.iter().any(|host| hosts_overlap(theirs, host)))?;
+                let found = theirs.find(|theirs| all.iter().any(|host| hosts::overlap(theirs, host)))?;
                 Some(format!("{} of the tenant `{}`", quoted(found), other.name()))
             },
         );
@@ -244,19 +245,6 @@ fn rendered(host: &str, cluster: &Cluster) -> String {
         Piece::Variable(Variable::ClusterTier) => before + cluster.spec.tier.as_str(),
         Piece::Variable(_) | Piece::Unknown(_) => "*".into(),
     })
-}
-
-/// Returns whether a request can match both hosts.
-pub(super) fn hosts_overlap(a: &str, b: &str) -> bool {
-    covers(a, b) || covers(b, a)
-}
-
-/// Returns whether a host name of a tenant, such as `*.example.org`, includes another one.
-fn covers(own: &str, host: &str) -> bool {
-    match own.strip_prefix('*') {
-        Some(domain) => host.ends_with(domain) && host.len() > domain.len(),
-        None => own == host,
-    }
 }
 
 /// Returns what the namespace of an application gets from its tenant.
