@@ -8,7 +8,7 @@ use anyhow::{Context as _, bail, ensure};
 use jiff::{SignedDuration, Timestamp};
 use qonnect_schema::units::Span;
 use rcgen::{CertificateSigningRequestParams, Issuer, KeyPair, PublicKeyData as _};
-use rustls::crypto::aws_lc_rs;
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
@@ -170,8 +170,9 @@ impl OwnCertificate {
         let has_time = dates::end(&der).is_some_and(|end| end > Timestamp::now() + half);
         let has_names = names::is_lead(&der, name) && names::has_hosts(&der, hosts);
         // A full disk or a crash may have left an empty key, or the key of a certificate that was never written.
-        let has_key = PrivateKeyDer::from_pem_file(&self.key)
-            .is_ok_and(|key| CertifiedKey::from_der(vec![der], key, &aws_lc_rs::default_provider()).is_ok());
+        let key = PrivateKeyDer::from_pem_file(&self.key).ok().zip(CryptoProvider::get_default());
+        let has_key =
+            key.is_some_and(|(key, provider)| CertifiedKey::from_der(vec![der], key, provider).is_ok());
         has_key && fits_authority && has_time && has_names
     }
 }
@@ -233,7 +234,7 @@ mod tests {
 
     #[test]
     fn a_lead_replaces_its_certificate_if_its_key_or_its_name_does_not_fit() {
-        aws_lc_rs::default_provider().install_default().ok();
+        rustls::crypto::aws_lc_rs::default_provider().install_default().ok();
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path();
         issue(folder, &[], 1, false).unwrap();
