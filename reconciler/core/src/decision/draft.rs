@@ -104,7 +104,7 @@ pub fn barrier(deployed: &Deployed, group: &str, epoch: Epoch, at: (u64, Timesta
         kb_index,
         files: files.map(|(path, bytes)| (path.clone(), Some(bytes.clone()))).collect(),
         source: deployed.source.clone(),
-        time: now.max(deployed.time),
+        time: super::commit_time(now, &[deployed.time]),
         placements: BTreeMap::new(),
         releases: BTreeMap::new(),
         lost: BTreeSet::new(),
