@@ -44,10 +44,12 @@ pub(crate) struct Probes {
 
 impl Probes {
     /// Listens on an address, if there is one, until the runtime ends.
-    pub(crate) async fn start(listen: Option<SocketAddr>, metrics: Metrics) -> Result<Self, Error> {
+    pub(crate) fn start(listen: Option<SocketAddr>, metrics: Metrics) -> Result<Self, Error> {
         let probes = Self { waits_for: Arc::new(Mutex::new(Some("the cluster".into()))), metrics };
         if let Some(address) = listen {
-            let listener = TcpListener::bind(address).await.map_err(|source| Error { address, source })?;
+            let listener = qonnect_net::listen::bind(address)
+                .and_then(TcpListener::from_std)
+                .map_err(|source| Error { address, source })?;
             tokio::spawn(probes.clone().serve(listener));
         }
         Ok(probes)
@@ -132,7 +134,7 @@ mod tests {
     async fn ready_comes_after_alive() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let probes = Probes::start(None, Metrics::default()).await.unwrap();
+        let probes = Probes::start(None, Metrics::default()).unwrap();
         tokio::spawn(probes.clone().serve(listener));
         assert!(ask(address, "/healthz").await.starts_with("HTTP/1.1 200"));
         probes.waits_for("the cluster: refused".into());
@@ -147,7 +149,7 @@ mod tests {
     async fn idle_connections_keep_no_probe_out() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let probes = Probes::start(None, Metrics::default()).await.unwrap();
+        let probes = Probes::start(None, Metrics::default()).unwrap();
         tokio::spawn(probes.serve(listener));
         let mut idle = Vec::new();
         for _ in 0..2 * CONNECTIONS_MAX {

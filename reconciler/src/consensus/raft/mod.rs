@@ -264,7 +264,7 @@ async fn open_in_group(
     let transport = Transport::new(group.tls.as_ref())?;
     let connections = Connections::new(log.node(), group.name.clone(), &group.peers, transport);
     let connections = Arc::new(connections);
-    let listening = TcpListener::bind(group.listen).await;
+    let listening = qonnect_net::listen::bind(group.listen).and_then(TcpListener::from_std);
     let listener = listening.map_err(|source| Error::Listen { address: group.listen, source })?;
     // A lead that has got a new number has found out how to start, even if its log is still empty.
     let empty = log.is_empty() && !log.lost_vote();
