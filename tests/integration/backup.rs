@@ -50,7 +50,17 @@ async fn fill(leads: &Leads) {
     let details = ComponentDetails { succeeded, ..ComponentDetails::default() };
     let components = BTreeMap::from([("bookinfo/reviews".into(), details)]);
     let details = Details { components, ..Details::default() };
-    let report = Report { incarnation: 1, seq: 1, stalled: "a test".into(), details, ..Report::default() };
+    let home = snapshot(leads).await.unwrap().placements["bookinfo"].spec.components["reviews"]
+        .cluster
+        .clone()
+        .unwrap();
+    register(&client, &home, 1).await.unwrap();
+    let report = Report { incarnation: 1, seq: 1, details, ..Report::default() };
+    client
+        .call::<_, Grant>(Method::PUT, &format!("/v1alpha1/clusters/{home}/report"), &report)
+        .await
+        .unwrap();
+    let report = Report { seq: 2, stalled: "a test".into(), ..report };
     client.call::<_, Grant>(Method::PUT, "/v1alpha1/clusters/fog-cost/report", &report).await.unwrap();
     client.reconcile("edge-cost").await.unwrap();
     client.revoke("cluster/cloud-cost").await.unwrap();

@@ -35,6 +35,7 @@ impl Knowledge {
                 report.measured = state.measured.clone();
             }
         }
+        self.drop_jobs_of_others(cluster, &mut report.details);
         report.events.extend(self.identity_event(cluster, &report.details));
         // Another lead may lack the observations, because it was of version 2 when they entered the log.
         let is_repeated = report.component_changes.is_none()
@@ -44,6 +45,26 @@ impl Knowledge {
             Received::Record(Change::report(cluster.into(), report))
         } else {
             Received::Known
+        }
+    }
+
+    /// A Job that has succeeded runs nowhere again. So only the clusters of its component are believed.
+    fn drop_jobs_of_others(&self, cluster: &str, details: &mut Details) {
+        for (name, reported) in details.components.iter_mut().filter(|(_, one)| !one.succeeded.is_empty()) {
+            let (application, component) = name.parts();
+            let is_here = self.placements.get(application).is_some_and(|placement| {
+                let all = &placement.spec.components;
+                // The objects that components share have no placement of their own.
+                let placed =
+                    all.iter().filter(|(name, _)| *name == component || !all.contains_key(component));
+                let mut copies = placed.flat_map(|(_, placed)| {
+                    placed.cluster.iter().chain(placed.moving.iter().map(|moving| &moving.from))
+                });
+                copies.any(|copy| copy == cluster)
+            });
+            if !is_here {
+                reported.succeeded.clear();
+            }
         }
     }
 
@@ -113,8 +134,10 @@ fn keep_unknown(details: &mut Details, known: &Details) {
 mod tests {
     use jiff::Timestamp;
     use qonnect_schema::api::Registration;
-    use qonnect_schema::documents::details::Observed;
+    use qonnect_schema::documents::details::{ComponentDetails, Observed};
+    use qonnect_schema::documents::placement::ComponentPlacement;
     use qonnect_schema::units::Latency;
+    use qonnect_schema::{Placement, PlacementSpec};
 
     use super::*;
     use crate::knowledge::Command;
@@ -202,6 +225,23 @@ mod tests {
         assert!(decides(Details { features: Features::ours().without(Feature::Keys), ..details() }));
         assert!(decides(Details { refused_node_ports: [30000].into(), ..details() }));
         assert!(decides(Details { observed: Some([].into()), ..details() }));
+    }
+
+    #[test]
+    fn only_the_cluster_of_a_job_can_say_that_it_has_succeeded() {
+        let mut knowledge = reported(details());
+        register(&mut knowledge, "b", 1);
+        let placed = ComponentPlacement { cluster: Some("a".into()), ..Default::default() };
+        let spec = PlacementSpec { components: [("db".into(), placed)].into(), ..Default::default() };
+        let placements = [("shop".into(), Placement::new("shop", spec))].into();
+        apply(&mut knowledge, Change::Deployed { placements, releases: [].into() });
+        let job =
+            ComponentDetails { succeeded: [("migrate".into(), "1".into())].into(), ..Default::default() };
+        let details = Details { components: [("shop/db".into(), job)].into(), ..details() };
+        send(&mut knowledge, "b", report(1, 1, details.clone()));
+        assert!(knowledge.finished.is_empty());
+        send(&mut knowledge, "a", report(1, 2, details));
+        assert_eq!(knowledge.finished["shop"]["db/migrate"], "1");
     }
 
     #[test]
