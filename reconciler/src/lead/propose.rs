@@ -86,8 +86,8 @@ mod tests {
         Change::Event { severity: EventSeverity::Normal, reason, regarding, message }
     }
 
-    /// Starts a group of two and stops its follower. Returns the leader once it refuses writes.
-    async fn leader_without_majority(folder: &Path) -> (Consensus, RaftLeadership) {
+    /// Starts a group of two. Returns its leader and its follower.
+    async fn group(folder: &Path) -> (Consensus, Consensus) {
         let ports = [1, 2].map(|node| (node, TcpListener::bind("127.0.0.1:0").unwrap()));
         let peers = ports.map(|(node, port)| {
             let peer = port.local_addr().unwrap().to_string();
@@ -106,7 +106,13 @@ mod tests {
                 None => tokio::time::sleep(RETRY).await,
             }
         };
-        leads[0].stop().await;
+        (leader, leads.remove(0))
+    }
+
+    /// Returns the leader of a group whose follower has stopped, once it refuses writes.
+    async fn leader_without_majority(folder: &Path) -> (Consensus, RaftLeadership) {
+        let (leader, follower) = group(folder).await;
+        follower.stop().await;
         let leadership = leader.leadership().borrow().unwrap();
         loop {
             let answer = timeout(RETRY, leader.propose_as(leadership, leader.command(event()))).await;
@@ -114,6 +120,17 @@ mod tests {
                 return (leader, leadership);
             }
         }
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn the_clock_of_a_follower_does_not_move_the_time_of_the_group() {
+        let folder = tempfile::tempdir().unwrap();
+        let (leader, follower) = timeout(PATIENCE, group(folder.path())).await.unwrap();
+        let mut command = follower.command(event());
+        command.now += jiff::SignedDuration::from_hours(2);
+        let ahead = command.now;
+        follower.propose(command).await.unwrap();
+        assert!(leader.knowledge().now < ahead);
     }
 
     #[tokio::test(flavor = "multi_thread")]

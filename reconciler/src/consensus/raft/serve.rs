@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use jiff::Timestamp;
 use openraft::raft::ReadPolicy;
 use openraft::type_config::alias::SnapshotOf;
 use qonnect_core::knowledge::Level;
@@ -124,11 +125,13 @@ impl PeerServer {
                 Response::Snapshot(raft.install_full_snapshot(vote, snapshot).await.map_err(text)?)
             }
             Request::JoinState => Response::JoinState(self.join_state().await),
-            Request::Propose(command) => {
+            Request::Propose(mut command) => {
+                // The time of the Knowledge Base never goes back, so the wrong clock of a follower would outlast its correction.
+                command.now = Timestamp::now();
                 match write(raft, &self.connections, Arc::new(command), None).await {
                     Ok((answer, index)) => Response::Written { answer, index },
                     Err(Error::NotLeader { leader }) => Response::NotLeader { leader },
-                    Err(Error::Unknown) => Response::Unknown,
+                    Err(Error::Unknown | Error::Stopped(_)) => Response::Unknown,
                     Err(error) => return Err(error.to_string()),
                 }
             }
