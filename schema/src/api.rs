@@ -380,4 +380,7 @@ pub struct Problem {
     pub reason: String,
     /// A description of the error, with a way to solve it.
     pub message: String,
+    /// For an agent that is `Superseded` by a silent one whose clock was ahead: the incarnation with which it can register.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub successor: Option<u64>,
 }

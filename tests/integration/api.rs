@@ -9,13 +9,14 @@ use jiff::Timestamp;
 use qonnect::api::client::{Error, Options};
 use qonnect::consensus::{self, Consensus};
 use qonnect_core::knowledge::Change;
-use qonnect_schema::api::{ClusterView, Event, Grant, NodeView, Report};
+use qonnect_schema::api::{ClusterView, Event, Grant, NodeView, Registration, Report};
 use qonnect_schema::documents::fleet::Lease;
 use qonnect_schema::documents::snapshot::{ClusterStatus, Node};
 use qonnect_schema::units::Span;
 use qonnect_tests::folder::fresh;
 use qonnect_tests::idle_lead::{Lead, open, report};
 use qonnect_tests::wait::wait_for;
+use reqwest::Method;
 
 mod description;
 mod reports;
@@ -89,6 +90,21 @@ async fn an_unknown_cluster_gets_an_error_with_instructions() {
     }
     let unknown = lead.client.explain("nothing").await.unwrap_err().to_string();
     assert!(unknown.contains("no application `nothing`"), "{unknown}");
+}
+
+#[tokio::test]
+async fn a_registration_cannot_fill_the_log_or_shut_out_later_agents() {
+    let lead = Lead::start().await;
+    assert_eq!(refusal(lead.register("fog", u64::MAX).await).0, 400);
+    let long =
+        Registration { incarnation: 1, agent_version: "1".repeat(20_000), kubernetes_version: String::new() };
+    for (method, path) in [
+        (Method::PUT, "/v1alpha1/clusters/fog/registration"),
+        (Method::POST, "/v1alpha1/clusters/fog/heartbeat"),
+        (Method::POST, "/v1alpha1/certificates"),
+    ] {
+        assert_eq!(refusal(lead.client.call(method, path, &long).await).1, "TooLarge", "{path}");
+    }
 }
 
 #[tokio::test]

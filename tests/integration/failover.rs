@@ -2,7 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use jiff::Timestamp;
+use qonnect::api::client::{Client, Options};
 use qonnect_schema::documents::snapshot::{Brake, ClusterStatus};
+use qonnect_tests::fake_agents::register;
 use qonnect_tests::simulated::{PATIENCE, Simulated};
 use qonnect_tests::wait::wait_for;
 
@@ -72,6 +75,19 @@ async fn a_suspect_cluster_that_recovers_keeps_its_components() {
     fleet.statuses("a suspicion", |seen| seen["fog-energy"] == ClusterStatus::Suspect).await;
     fleet.signal_agent("fog-energy", "CONT");
     fleet.statuses("all to be Ready", |seen| seen.values().all(|one| *one == ClusterStatus::Ready)).await;
+
+    // An agent whose clock is a day ahead registers, and is not heard again.
+    let lead = Client::new(&Options { leads: vec![fleet.world.url()], ..Options::default() }).unwrap();
+    let tomorrow = u64::try_from(Timestamp::now().as_millisecond()).unwrap() + 86_400_000;
+    register(&lead, "fog-energy", tomorrow).await.unwrap();
+    wait_for("the agent with the right clock", PATIENCE, async || {
+        let state =
+            lead.snapshot().await.map_err(|error| error.to_string())?.spec.clusters["fog-energy"].clone();
+        (state.incarnation > tomorrow && state.status == ClusterStatus::Ready)
+            .then_some(())
+            .ok_or_else(|| fleet.world.tails())
+    })
+    .await;
 
     assert_eq!(fleet.commits(), before);
     assert_eq!(fleet.deployments(), places(&AT_FIRST));

@@ -100,11 +100,7 @@ impl Tokens {
             !line.is_empty() && !line.starts_with('#')
         });
         let entries = lines.map(|(number, line)| parse(line).map_err(|why| wrong(number, why)));
-        let entries = entries.collect::<Result<Vec<_>, _>>()?;
-        match entries.is_empty() {
-            true => Err(wrong(0, "the file holds no token; write lines such as `cluster/fog-1 TOKEN`")),
-            false => Ok(Self(entries)),
-        }
+        entries.collect::<Result<_, _>>().map(Self)
     }
 
     /// Finds the identity of a token. The time this takes does not depend on the token, only on its length.
@@ -182,12 +178,12 @@ mod tests {
         assert_eq!(identify("Bearer fedcba9876543210"), Some(Principal::Cluster("fog".into())));
         assert_eq!(identify("Bearer 0123456789abcdeF"), None);
         assert_eq!(identify("0123456789abcdef"), None);
+        assert!(read("# The last token was deleted.\n").ok().unwrap().0.is_empty());
         for (text, part) in [
             ("reader", "line 1: expected"),
             ("\nreader short", "line 2: the token is too short"),
             ("writer 0123456789abcdef", "unknown identity"),
             ("cluster/ 0123456789abcdef", "unknown identity"),
-            ("# a comment", "holds no token"),
         ] {
             let error = read(text).err().unwrap();
             assert!(error.contains(part), "{text:?} gave {error}");

@@ -11,6 +11,7 @@ use qonnect_core::knowledge::{Change, CommandResult, Received, attribute_events}
 use qonnect_schema::api::{
     DeleteClaims, Grant, Heartbeat, Neighbours, Registration, ReleaseFolder, ReleaseHint, Report,
 };
+use qonnect_schema::documents::snapshot::{ClusterState, ClusterStatus};
 use qonnect_schema::layout::LEASE;
 use qonnect_schema::units::Span;
 use serde::Deserialize;
@@ -19,6 +20,12 @@ use super::negotiation::{Caller, Reply};
 use super::neighbours;
 use super::problem::{BODY_BYTES_MAX, Body, HttpProblem, Query};
 use super::shared::Shared;
+
+/// Leaves room for the incarnations of later agents.
+const INCARNATION_MAX: u64 = 1 << 53;
+
+/// How far the clock of an agent may be ahead of this lead's without being wrong.
+const CLOCK_DIFFERENCE_MS: i64 = 10_000;
 
 #[derive(Debug, Deserialize)]
 pub(super) struct HeartbeatQuery {
@@ -30,9 +37,16 @@ pub(super) async fn register(
     State(shared): State<Arc<Shared>>,
     caller: Caller,
     Path(cluster): Path<String>,
+    headers: HeaderMap,
     Body(registration): Body<Registration>,
 ) -> Reply<Grant> {
     shared.heard(&cluster, registration.incarnation)?;
+    let known = shared.knowledge().clusters.get(&cluster).map_or(0, |state| state.incarnation);
+    if registration.incarnation > INCARNATION_MAX.max(known.saturating_add(1)) {
+        let message = "`incarnation` is too large; send the time of the agent's start, in milliseconds";
+        return Err(HttpProblem::new(StatusCode::BAD_REQUEST, "BadBody", message));
+    }
+    shared.charge(&cluster, &headers).await?;
     let change = Change::Register { cluster: cluster.clone(), registration };
     match shared.propose(change).await? {
         CommandResult::Superseded => Err(superseded(&cluster)),
@@ -173,7 +187,7 @@ pub(super) async fn report(
 }
 
 impl Shared {
-    /// Charges a report to the budget of its cluster, and waits for its turn.
+    /// Charges a report or a registration to the budget of its cluster, and waits for its turn.
     async fn charge(&self, cluster: &str, headers: &HeaderMap) -> Result<(), HttpProblem> {
         let length = headers.get(CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
         let bytes = length.unwrap_or(BODY_BYTES_MAX as u64);
@@ -191,8 +205,8 @@ impl Shared {
     fn heard(&self, cluster: &str, incarnation: u64) -> Result<(), HttpProblem> {
         self.check_leader()?;
         let knowledge = self.knowledge();
-        if knowledge.clusters.get(cluster).is_some_and(|state| state.incarnation > incarnation) {
-            return Err(superseded(cluster));
+        if let Some(state) = knowledge.clusters.get(cluster).filter(|state| state.incarnation > incarnation) {
+            return Err(superseded(cluster).with_successor(successor(state)));
         }
         match self.parts.revision.borrow().as_ref() {
             Some(revision) if revision.clusters.contains_key(cluster) => {}
@@ -234,6 +248,16 @@ impl Shared {
         let lease = u64::try_from(LEASE.as_millis()).ok();
         lease.filter(|_| self.knowledge().vouches_for(cluster))
     }
+}
+
+/// Returns the incarnation that replaces a silent agent which claims to have started in the future. An agent that is really newer is never
+/// replaced: its cluster may have taken the name over from the caller's.
+fn successor(state: &ClusterState) -> Option<u64> {
+    let latest = u64::try_from(Timestamp::now().as_millisecond() + CLOCK_DIFFERENCE_MS).ok()?;
+    state
+        .incarnation
+        .checked_add(1)
+        .filter(|_| state.status != ClusterStatus::Ready && state.incarnation > latest)
 }
 
 fn superseded(cluster: &str) -> HttpProblem {

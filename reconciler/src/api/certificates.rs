@@ -37,7 +37,13 @@ pub(super) async fn invite(
     let fingerprint = fingerprint(authority)?;
     let token = hex::encode(random::random().map_err(fault)?);
     let until = Timestamp::now() + TOKEN_LASTS;
-    let change = Change::Invite { token: digest(&token), owner, until };
+    // A cluster has one agent, but several people share a role. Older leads know only the change that replaces.
+    shared.parts.consensus.linearizable().await?;
+    let is_person = !matches!(Principal::parse(&owner), Some(Principal::Cluster(_)));
+    let change = match is_person && shared.knowledge().has_unused_token(&owner, Timestamp::now()) {
+        true => Change::InviteAnother { token: digest(&token), owner, until },
+        false => Change::Invite { token: digest(&token), owner, until },
+    };
     if shared.propose(change).await? == CommandResult::Unchanged {
         return Err(HttpProblem::busy("too many tokens wait for their use; try again when some have ended"));
     }
@@ -66,8 +72,14 @@ pub(super) async fn sign(
     let owner = match (token, certificate) {
         (Some(token), _) => redeem(&shared, token, &requested.key()).await?,
         (None, Some(Extension(CertificateIdentity { identity: Some(owner), issued }))) => {
-            if shared.knowledge().is_revoked(&owner.to_string(), issued) {
+            let knowledge = shared.knowledge();
+            if knowledge.is_revoked(&owner.to_string(), issued) {
                 return Err(refused(&format!("the certificate of `{owner}` is revoked")));
+            }
+            // Only the backup knows what was revoked, and a new certificate would outlast that.
+            if knowledge.blocked.is_some() {
+                let message = "these leads renew no certificate until they have taken over the deploy branch";
+                return Err(HttpProblem::not_ready(message));
             }
             owner
         }
@@ -114,14 +126,17 @@ async fn trusted(authority: &Authority) -> Result<String, HttpProblem> {
 /// Returns the owner of a token, which no other key can use from now on.
 async fn redeem(shared: &Shared, token: &str, key: &str) -> Result<Principal, HttpProblem> {
     let token = digest(token);
-    let owner =
-        || shared.knowledge().invitations.get(&token).and_then(|known| Principal::parse(&known.owner));
-    if owner().is_none() {
-        // This lead may be behind the others. A wrong token must not add to the log.
-        shared.parts.consensus.linearizable().await?;
-    }
+    // This lead may be behind the others. A wrong token must not add to the log.
+    shared.parts.consensus.linearizable().await?;
+    let knowledge = shared.knowledge();
     let ended = || refused("this token is unknown or has ended; an administrator makes a new one");
-    let owner = owner().ok_or_else(ended)?;
+    let invited = knowledge.invitations.get(&token).ok_or_else(ended)?;
+    let owner = Principal::parse(&invited.owner).ok_or_else(ended)?;
+    if knowledge.is_revoked(&invited.owner, Some(invited.until - TOKEN_LASTS)) {
+        return Err(refused(&format!(
+            "`{owner}` was revoked after this token was made; an administrator makes a new one"
+        )));
+    }
     match shared.propose(Change::Enrol { token, key: key.into() }).await? {
         CommandResult::Done => Ok(owner),
         CommandResult::Superseded => Err(refused(

@@ -369,7 +369,7 @@ impl Error {
 async fn error_of(lead: &str, response: Response) -> Error {
     let status = response.status();
     match response.json::<Problem>().await {
-        Ok(Problem { reason, message }) => Error::Refused { reason, message, status: status.as_u16() },
+        Ok(Problem { reason, message, .. }) => Error::Refused { reason, message, status: status.as_u16() },
         Err(_) => Error::Nonsense { lead: lead.into(), why: format!("it answered {status}") },
     }
 }

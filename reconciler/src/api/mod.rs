@@ -4,7 +4,7 @@
 //! On other addresses it needs a certificate, and either a token file or an authority for client certificates (see
 //! [`access`]). All these files are read again when they change.
 
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -104,8 +104,7 @@ pub async fn serve(config: &Config, parts: Parts) -> Result<Server, Error> {
     let enrolment = config.authority.clone().map(|authority| (authority, config.repository.clone()));
     let host_names = access.is_none().then(|| config.host_names.as_slice().into());
     let failed = |source| Error::Listen { address: config.listen, source };
-    let listener = TcpListener::bind(config.listen).map_err(failed)?;
-    listener.set_nonblocking(true).map_err(failed)?;
+    let listener = qonnect_net::listen::bind(config.listen).map_err(failed)?;
     let address = listener.local_addr().map_err(failed)?;
     let handle = Handle::new();
     let service = Shared::new(parts, access, enrolment, deliveries, expiry);
@@ -126,12 +125,16 @@ pub async fn serve(config: &Config, parts: Parts) -> Result<Server, Error> {
     Ok(Server { url: format!("{scheme}://{address}"), handle })
 }
 
+/// The time in which whoever has revoked their own certificate gets the response. New requests are refused at once.
+const LAST_RESPONSE: Duration = Duration::from_secs(1);
+
 /// Ends open connections whose certificate is revoked.
 async fn end_revoked(mut changes: watch::Receiver<Arc<Knowledge>>, open: OpenConnections) {
     let mut revoked = changes.borrow_and_update().revoked.clone();
     while changes.changed().await.is_ok() {
         let knowledge = changes.borrow_and_update().clone();
         if !Arc::ptr_eq(&revoked, &knowledge.revoked) {
+            tokio::time::sleep(LAST_RESPONSE).await;
             open.end_certified(|client, issued| knowledge.is_revoked(client, issued));
             revoked = knowledge.revoked.clone();
         }

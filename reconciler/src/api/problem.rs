@@ -16,6 +16,9 @@ use crate::consensus;
 /// The longest request body. A report of 5,000 nodes has about 3 MiB.
 pub(super) const BODY_BYTES_MAX: usize = 8 << 20;
 
+/// The longest body of a registration, a heartbeat or a signing request. Thousands of them may be read at once.
+pub(super) const SHORT_BODY_BYTES_MAX: usize = 16 << 10;
+
 /// How long a request body may take. The longest one takes about as long on a line of 1 Mbit/s.
 const BODY_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -28,7 +31,12 @@ pub(super) struct HttpProblem {
 
 impl HttpProblem {
     pub(super) fn new(status: StatusCode, reason: &str, message: impl Into<String>) -> Self {
-        Self { status, problem: Problem { reason: reason.into(), message: message.into() } }
+        Self { status, problem: Problem { reason: reason.into(), message: message.into(), successor: None } }
+    }
+
+    pub(super) fn with_successor(mut self, incarnation: Option<u64>) -> Self {
+        self.problem.successor = incarnation;
+        self
     }
 
     pub(super) fn not_found(message: impl Into<String>) -> Self {

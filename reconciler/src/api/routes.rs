@@ -20,13 +20,15 @@ use tower_http::catch_panic::CatchPanicLayer;
 use super::access::Audience;
 use super::explain::explain;
 use super::openapi::{CONSISTENCY, Operation, Routes};
-use super::problem::{BODY_BYTES_MAX, HttpProblem};
+use super::problem::{BODY_BYTES_MAX, HttpProblem, SHORT_BODY_BYTES_MAX};
 use super::shared::{REQUESTS_MAX, Shared};
 use super::{
     agents, backups, brake, calls, certificates, hooks, leads, metrics, negotiation, readers, recovery,
     revocations, views, what_if,
 };
 use crate::consensus::backup::BACKUP_BYTES_MAX;
+
+const SHORT_BODY: DefaultBodyLimit = DefaultBodyLimit::max(SHORT_BODY_BYTES_MAX);
 
 pub(super) fn router(shared: Arc<Shared>) -> Router {
     let mut routes = Routes::new(shared.clone());
@@ -75,7 +77,7 @@ fn agent_routes(routes: &mut Routes) {
         ..Operation::new(method, path, summary)
     };
     let operation = agent("put", "/v1alpha1/clusters/{name}/registration", "An agent starts.");
-    routes.add(operation.takes::<Registration>().returns::<Grant>(), put(agents::register));
+    routes.add(operation.takes::<Registration>().returns::<Grant>(), put(agents::register).layer(SHORT_BODY));
     let query = &[(
         "wait",
         "string",
@@ -83,7 +85,7 @@ fn agent_routes(routes: &mut Routes) {
     )];
     let operation = agent("post", "/v1alpha1/clusters/{name}/heartbeat", "A sign of life.");
     let operation = Operation { query, ..operation };
-    routes.add(operation.takes::<Heartbeat>().returns::<Grant>(), post(agents::heartbeat));
+    routes.add(operation.takes::<Heartbeat>().returns::<Grant>(), post(agents::heartbeat).layer(SHORT_BODY));
     let path = "/v1alpha1/clusters/{name}/release";
     let summary = "The folder of a cluster on the deploy branch, at the commit that the last grant named.";
     routes.add(agent("get", path, summary).returns::<ReleaseFolder>(), get(agents::release));
@@ -95,7 +97,7 @@ fn agent_routes(routes: &mut Routes) {
     let path = "/v1alpha1/clusters/{name}/applications/{application}/certificate";
     let summary = "Sign a certificate for the proxies of an application on a cluster.";
     let operation = agent("post", path, summary).takes::<SigningRequest>().returns::<ProxyCertificate>();
-    routes.add(operation, post(certificates::for_proxies));
+    routes.add(operation, post(certificates::for_proxies).layer(SHORT_BODY));
 }
 
 /// Routes for people and programs that read the state of the fleet.
@@ -183,7 +185,10 @@ fn certificate_routes(routes: &mut Routes) {
     let summary =
         "Sign a certificate: for the owner of a token, or of the certificate that the caller shows.";
     let operation = public("post", "/v1alpha1/certificates", summary);
-    routes.add(operation.takes::<SigningRequest>().returns::<SignedCertificate>(), post(certificates::sign));
+    routes.add(
+        operation.takes::<SigningRequest>().returns::<SignedCertificate>(),
+        post(certificates::sign).layer(SHORT_BODY),
+    );
 }
 
 /// Webhooks, metrics and probes.

@@ -92,7 +92,7 @@ async fn read(State(served): State<Served>, path: String) -> Response {
 }
 
 fn problem(status: StatusCode, reason: &str, message: String) -> Response {
-    (status, Json(Problem { reason: reason.into(), message })).into_response()
+    (status, Json(Problem { reason: reason.into(), message, successor: None })).into_response()
 }
 
 /// Streams everything that the page has to know, and then each change.

@@ -87,6 +87,7 @@ impl Knowledge {
             Change::Deployed { placements, releases } => self.replace_deployed(placements, releases),
             Change::Revoke { owner } => self.revoke(owner),
             Change::Invite { token, owner, until } => self.invite(token, owner, *until),
+            Change::InviteAnother { token, owner, until } => self.invite_another(token, owner, *until),
             Change::Enrol { token, key } => self.enrol(token, key),
             Change::Event { severity, reason, regarding, message } => {
                 self.tell(*severity, reason, regarding.clone(), message);

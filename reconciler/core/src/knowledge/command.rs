@@ -20,7 +20,7 @@ use crate::moves::Waiting;
 pub struct Command {
     /// A second command with the same key changes nothing and gets the same answer.
     pub key: String,
-    /// The time on the proposer's clock. The state machine itself has no clock.
+    /// The time on the leader's clock. The state machine itself has no clock.
     pub now: Timestamp,
     #[serde(with = "super::released")]
     pub change: Change,
@@ -104,6 +104,8 @@ pub enum Change {
     Revoke { owner: String },
     /// Records a token for one use, by its SHA-256. Until it ends, `owner` gets a certificate with it.
     Invite { token: String, owner: String, until: Timestamp },
+    /// Does the same, and leaves the earlier tokens of `owner` valid.
+    InviteAnother { token: String, owner: String, until: Timestamp },
     /// Uses a token for the certificate of a key, both by their SHA-256.
     Enrol { token: String, key: String },
     /// Records an event for users.
@@ -231,7 +233,9 @@ impl fmt::Display for Command {
             Change::Outcome { intent, .. } => write!(f, "Outcome({intent}) {key}"),
             Change::Deployed { .. } => write!(f, "Deployed {key}"),
             Change::Revoke { owner } => write!(f, "Revoke({owner}) {key}"),
-            Change::Invite { owner, .. } => write!(f, "Invite({owner}) {key}"),
+            Change::Invite { owner, .. } | Change::InviteAnother { owner, .. } => {
+                write!(f, "Invite({owner}) {key}")
+            }
             Change::Enrol { .. } => write!(f, "Enrol {key}"),
             Change::Event { reason, .. } => write!(f, "Event({reason}) {key}"),
         }

@@ -24,11 +24,24 @@ pub struct Invited {
 }
 
 impl Knowledge {
-    /// Records a token for `owner`. A new one replaces the tokens that the same owner has not used.
+    /// Returns whether a token of `owner` waits for its use.
+    pub fn has_unused_token(&self, owner: &str, now: Timestamp) -> bool {
+        self.invitations
+            .values()
+            .any(|known| known.owner == owner && known.key.is_none() && known.until > now)
+    }
+
+    /// Records a token for `owner`, in place of its earlier ones.
     pub(super) fn invite(&mut self, token: &str, owner: &str, until: Timestamp) -> CommandResult {
+        Arc::make_mut(&mut self.invitations).retain(|_, known| known.owner != owner);
+        self.invite_another(token, owner, until)
+    }
+
+    /// Records a token for `owner`, beside its earlier ones.
+    pub(super) fn invite_another(&mut self, token: &str, owner: &str, until: Timestamp) -> CommandResult {
         let now = self.now;
         let invitations = Arc::make_mut(&mut self.invitations);
-        invitations.retain(|_, known| known.until > now && known.owner != owner);
+        invitations.retain(|_, known| known.until > now);
         if invitations.len() >= INVITATIONS_MAX {
             return CommandResult::Unchanged;
         }

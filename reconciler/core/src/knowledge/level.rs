@@ -30,8 +30,12 @@ impl Level {
 
     /// Deletions of left objects other than claims.
     pub const LEFTOVERS: Self = Self(5);
+
+    /// Several tokens of one role at a time.
+    pub const SEVERAL_TOKENS: Self = Self(6);
+
     /// The highest level that this program can read.
-    pub const NEWEST: Self = Self::LEFTOVERS;
+    pub const NEWEST: Self = Self::SEVERAL_TOKENS;
 
     pub fn is_first(&self) -> bool {
         *self == Self::FIRST
@@ -54,6 +58,7 @@ impl Change {
     /// Returns the level of the first leads that can read this change.
     pub fn level(&self) -> Level {
         match self {
+            Self::InviteAnother { .. } => Level::SEVERAL_TOKENS,
             Self::DeleteLeftovers { .. } => Level::LEFTOVERS,
             Self::Revoke { .. } => Level::REVOCATIONS,
             Self::Invite { .. } | Self::Enrol { .. } => Level::INVITATIONS,

@@ -1,7 +1,7 @@
 //! `qonnect cluster`: adds a cluster to the fleet, shuts its agent out, or takes it out of the fleet.
 
 use anyhow::{Context as _, ensure};
-use qonnect_schema::api::{AgentDefaults, Invitation};
+use qonnect_schema::api::{AgentDefaults, ClusterView, Invitation};
 use qonnect_schema::documents::fleet::Branches;
 use qonnect_schema::documents::snapshot::ClusterStatus;
 use qonnect_schema::layout::CLUSTERS;
@@ -76,6 +76,12 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
         Command::Remove(args) => remove::run(args),
         Command::Revoke(Revoke { name, connection }) => {
             connection.run(async |client| {
+                let clusters = client.list::<ClusterView>().await?.items;
+                ensure!(
+                    clusters.iter().any(|cluster| cluster.name == name),
+                    "the fleet has no cluster `{name}`, so nothing was revoked; `qonnect get clusters` lists them. \
+                     For one that has left, run `qonnect revoke cluster/{name}`"
+                );
                 Ok(client.revoke(&Principal::Cluster(name.to_string()).to_string()).await?)
             })?;
             output::print(&format!("the leads refuse the agent of {name}\n"))

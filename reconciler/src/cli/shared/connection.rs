@@ -35,6 +35,7 @@ impl Connection {
     pub(crate) fn client(&self) -> anyhow::Result<Client> {
         let Self { lead, token_file, authority, certificate, key } = self.complete();
         let certificate = certificate.zip(key);
+        let _lock = self.session().and_then(|session| session.lock());
         Ok(Client::new(&Options { leads: lead, token_file, authority, certificate })?)
     }
 

@@ -1,5 +1,6 @@
 //! The login of a person: the leads and a certificate for them, in `~/.config/qonnect`.
 
+use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -34,6 +35,7 @@ impl Session {
     /// Returns the login of this user; `None` if there is none.
     pub(crate) fn read() -> Option<Self> {
         let folder = folder()?;
+        let _lock = lock(&folder);
         let login = serde_json::from_slice(&std::fs::read(folder.join(LOGIN)).ok()?).ok()?;
         Some(Self { folder, login })
     }
@@ -44,6 +46,7 @@ impl Session {
             .context("neither XDG_CONFIG_HOME nor HOME is set, so there is no place for the login")?;
         let failed = || format!("cannot write into {}", folder.display());
         private_folder(&folder).with_context(failed)?;
+        let _lock = lock(&folder);
         let login = Login { leads: leads.into(), renew_at: enrolled.signed.renew_at };
         for (name, text) in [
             (AUTHORITY, enrolled.authority.clone()),
@@ -54,6 +57,11 @@ impl Session {
             identity::issue::write(&folder.join(name), &text, true, &mut Vec::new()).with_context(failed)?;
         }
         Ok(Self { folder, login })
+    }
+
+    /// Keeps other commands from replacing the files, until the result is dropped.
+    pub(crate) fn lock(&self) -> Option<File> {
+        lock(&self.folder)
     }
 
     pub(crate) fn leads(&self) -> &[String] {
@@ -76,6 +84,7 @@ impl Session {
 
     /// Returns the certificate if it is time to replace it.
     pub(crate) fn due(&self) -> Option<Enrolled> {
+        let _lock = self.lock();
         let read = |name| std::fs::read_to_string(self.folder.join(name)).ok();
         let Login { renew_at, .. } = self.login;
         let now = Timestamp::now();
@@ -85,6 +94,12 @@ impl Session {
         let signed = SignedCertificate { certificate: read(CERTIFICATE)?, renew_at };
         Some(Enrolled { authority: read(AUTHORITY)?, key: read(KEY)?, signed })
     }
+}
+
+/// Commands that run at the same time may all renew the certificate, and none may read one with the key of another. `None`: the file
+/// system has no locks.
+fn lock(folder: &Path) -> Option<File> {
+    File::open(folder).ok().filter(|folder| folder.lock().is_ok())
 }
 
 fn folder() -> Option<PathBuf> {

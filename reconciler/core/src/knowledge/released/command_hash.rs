@@ -65,7 +65,9 @@ impl Knowledge {
             Change::Deployed { .. } => hash.add(&(&self.placements, &self.releases)),
             Change::Brake { .. } | Change::ReleaseBrake => hash.add(&self.brake),
             Change::Revoke { owner } => hash.add(&self.revoked.get(owner)),
-            Change::Invite { token, .. } | Change::Enrol { token, .. } => {
+            Change::Invite { token, .. }
+            | Change::InviteAnother { token, .. }
+            | Change::Enrol { token, .. } => {
                 hash.add(&(self.invitations.len(), self.invitations.get(token)));
             }
             Change::Restore { .. } => hash.add(self),
