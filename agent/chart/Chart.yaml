@@ -4,7 +4,7 @@ description: The agent of QONNECT, which applies in its cluster what the leads h
 type: application
 version: 0.2.0
 appVersion: 0.2.0
-kubeVersion: ">=1.34.0-0"
+kubeVersion: ">=1.30.0-0"
 keywords: [gitops, multicluster, scheduling]
 annotations:
   artifacthub.io/license: Apache-2.0

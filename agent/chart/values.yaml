@@ -42,13 +42,15 @@ extraSecrets: []
 applications:
   # -- Further rules for the ClusterRole `qonnect-application`, for each kind that your applications use besides the usual ones
   rules: []
+  # -- Names of the applications that may [manage this cluster](../README.md#trust-an-application), such as `[cert-manager]`
+  trusted: []
 
 persistence:
   # -- Keep the copy of the last release on a volume. Without it, a restarted agent waits until Git or a lead answers.
   enabled: true
   # -- Size of the volume
   size: 1Gi
-  # -- Default: the default class of the cluster
+  # -- Default: the default class of the cluster. New clusters of EKS have none.
   storageClassName: ""
 
 resources:
@@ -89,6 +91,14 @@ nodeSelector: {}
 tolerations: []
 # -- Priority of the pod
 priorityClassName: ""
+# -- Security context of the pod. For OpenShift, set `runAsUser`, `runAsGroup` and `fsGroup` to `null`.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
 
 # -- Labels of all objects
 commonLabels: {}

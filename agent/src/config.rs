@@ -1,5 +1,6 @@
 //! The agent's configuration: a YAML file, overridden by flags and environment.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
@@ -55,7 +56,10 @@ pub struct Config {
     /// The service accounts that write the objects of applications. If none are named, the cluster decides.
     #[serde(default)]
     pub impersonate: Accounts,
-    /// The level of the Pod Security Standards that Kubernetes enforces in the namespaces that the agent makes.
+    /// The applications that may manage the cluster itself.
+    #[serde(default)]
+    pub trusted: BTreeSet<String>,
+    /// The lowest level of the Pod Security Standards in the namespaces that the agent makes.
     pub pod_security: Option<PodSecurity>,
     /// Measurements beyond what Kubernetes objects show.
     #[serde(default)]
@@ -129,6 +133,13 @@ pub struct Repository {
     pub authority: Option<PathBuf>,
     /// The people and programs whose signature a commit of the deploy branch needs. `None`: no signature is needed.
     pub signers: Option<Signers>,
+}
+
+impl Repository {
+    /// Without any, the agent gets releases from the leads alone, unless the repository is public.
+    pub(crate) fn has_credentials(&self) -> bool {
+        self.token_file.is_some() || self.ssh_key.is_some()
+    }
 }
 
 fn poll() -> Span {

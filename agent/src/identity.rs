@@ -17,7 +17,7 @@ use jiff::Timestamp;
 use qonnect_git::private_folder;
 use qonnect_net::enrol::{self, Credential, Enrolled, NewKey};
 use qonnect_net::retry::Backoff;
-use tracing::{info, warn};
+use tracing::{debug, info, warn};
 
 use crate::cluster::Cluster;
 use crate::config::Config;
@@ -25,8 +25,11 @@ use crate::probes::Probes;
 
 /// How often to ask the leads for their authorities. The agent also does so after each renewal.
 const FOLLOW: Duration = Duration::from_secs(60 * 60);
-/// How often to look whether the certificate is due. One long timer would be late after the machine has slept.
-const LOOK: Duration = Duration::from_secs(60);
+/// How often to look whether the certificate is due, and whether the Secret has a new token. One long timer would be late after the
+/// machine has slept.
+const LOOK: Duration = Duration::from_secs(30);
+/// How often to offer the leads one token while there is a certificate. They record an event each time if it was used already.
+const TOKEN_ATTEMPTS_MAX: u32 = 5;
 
 // The keys of the Secret. The first one is removed when it has been used.
 const TOKEN: &str = "token";
@@ -42,6 +45,8 @@ pub(crate) struct Identity {
     folder: PathBuf,
     /// The key for the next certificate. It stays the same until the leads have answered, because they give a token to one key only.
     next_key: Option<NewKey>,
+    /// The last token that has brought no certificate, and how often.
+    useless: (String, u32),
 }
 
 /// What the Secret contains.
@@ -55,7 +60,7 @@ impl Identity {
         config.authority = Some(folder.join(AUTHORITY));
         config.certificate = Some(folder.join(CERTIFICATE));
         config.key = Some(folder.join(KEY));
-        Some(Self { config: config.clone(), secret, folder, next_key: None })
+        Some(Self { config: config.clone(), secret, folder, next_key: None, useless: Default::default() })
     }
 
     /// Waits until there is a certificate.
@@ -87,7 +92,8 @@ impl Identity {
 
     /// Replaces the certificate whenever that is due, and follows the leads to new authorities.
     pub(crate) async fn renew(mut self) {
-        let mut backoff = Backoff::default();
+        let mut backoff = Backoff::new(Duration::from_secs(1), LOOK);
+        let mut too_soon = Backoff::new(Duration::from_secs(2), FOLLOW);
         let mut followed: Option<Instant> = None;
         loop {
             if followed.is_none_or(|at| at.elapsed() >= FOLLOW) {
@@ -96,23 +102,38 @@ impl Identity {
                 }
                 followed = Some(Instant::now());
             }
-            let due = self.renewal();
-            let wait = due.duration_since(Timestamp::now()).try_into().unwrap_or(Duration::ZERO);
-            if !wait.is_zero() {
-                tokio::time::sleep(wait.min(LOOK)).await;
-                continue;
-            }
-            match self.replace().await {
-                Ok(()) => {
-                    backoff.succeeded();
-                    followed = None;
-                }
-                Err(error) => {
-                    warn!(error = format!("{error:#}"), "the certificate cannot be renewed, will retry");
-                    tokio::time::sleep(backoff.failed()).await;
-                }
+            let pause = match self.until_renewal() {
+                Some(wait) => wait.min(LOOK),
+                None => match self.replace().await {
+                    Ok(()) if self.until_renewal().is_none() => {
+                        warn!(
+                            "the new certificate is due already, so the clock of this machine is ahead; set it by NTP"
+                        );
+                        too_soon.failed()
+                    }
+                    Ok(()) => {
+                        backoff.succeeded();
+                        too_soon.succeeded();
+                        followed = None;
+                        continue;
+                    }
+                    Err(error) => {
+                        warn!(error = format!("{error:#}"), "the certificate cannot be renewed, will retry");
+                        backoff.failed()
+                    }
+                },
+            };
+            tokio::time::sleep(pause).await;
+            // A person may let the cluster join again, after its certificate has ended or was revoked.
+            if let Err(error) = self.attempt().await {
+                debug!(error = format!("{error:#}"), "the Secret of the certificate cannot be read");
             }
         }
+    }
+
+    /// Returns the time until the certificate has to be replaced; `None` if that is due.
+    fn until_renewal(&self) -> Option<Duration> {
+        self.renewal().duration_since(Timestamp::now()).try_into().ok()
     }
 
     fn has_files(&self) -> bool {
@@ -129,13 +150,14 @@ impl Identity {
     async fn attempt(&mut self) -> anyhow::Result<()> {
         let cluster = Cluster::connect(&self.config).await?;
         let kept = cluster.own_secret(&self.secret).await.map_err(described)?;
-        if let Some(token) = kept.get(TOKEN) {
+        if let Some(token) = kept.get(TOKEN).filter(|token| self.failures(token) < TOKEN_ATTEMPTS_MAX) {
             let authority = kept.get(AUTHORITY).context("the Secret has a token, but no `ca.crt`")?;
             match self.request(authority, Credential::Token(token)).await {
                 Ok(new) => return self.keep(&cluster, new).await,
                 // The token may have been written a second time.
                 Err(error) if kept.contains_key(CERTIFICATE) => {
                     warn!(error = format!("{error:#}"), "the token is of no use; keeping the certificate");
+                    self.useless = (token.clone(), self.failures(token) + 1);
                 }
                 Err(error) => return Err(error),
             }
@@ -147,6 +169,10 @@ impl Identity {
             );
         }
         self.write(&kept)
+    }
+
+    fn failures(&self, token: &str) -> u32 {
+        if self.useless.0 == token { self.useless.1 } else { 0 }
     }
 
     /// Gets a new certificate with the present one.
@@ -237,7 +263,11 @@ impl Identity {
         private_folder(&self.folder).context("the data folder")?;
         for name in [AUTHORITY, CERTIFICATE, KEY, RENEW_AT] {
             let text = kept.get(name).map_or("", String::as_str);
-            write_private(&self.folder.join(name), text).context("the data folder")?;
+            let path = self.folder.join(name);
+            // A file that is written again would end the connections to the leads.
+            if !std::fs::read(&path).is_ok_and(|present| present == text.as_bytes()) {
+                write_private(&path, text).context("the data folder")?;
+            }
         }
         Ok(())
     }

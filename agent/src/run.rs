@@ -50,7 +50,7 @@ pub async fn run(mut config: Config, stop: impl Future<Output = ()>) -> anyhow::
     let identity = Identity::configure(&mut config);
     let serve = async {
         let metrics = Metrics::default();
-        let probes = Probes::start(config.probes, metrics.clone()).await?;
+        let probes = Probes::start(config.probes, metrics.clone())?;
         connect::refuse_other_name(&config, &disk).await?;
         if let Some(mut identity) = identity {
             identity.provide(&probes).await;
@@ -69,7 +69,7 @@ pub async fn run(mut config: Config, stop: impl Future<Output = ()>) -> anyhow::
         let mut agent = Agent {
             fetcher: Fetcher::new(&config, repository.clone(), uplink.clone(), shared.clone(), accepted),
             syncer: Syncer::new(cluster.clone(), shared.clone(), repository, uplink.clone()),
-            reporter: Reporter::new(uplink.clone(), shared.clone(), config.cluster, incarnation),
+            reporter: Reporter::new(uplink.clone(), shared.clone(), config.cluster),
             shared,
             probes,
             reconcile_at: None,
@@ -108,6 +108,7 @@ impl Agent {
         if let Some(release) = self.fetcher.restore(disk).await? {
             self.syncer.adopt(release);
         }
+        self.syncer.find_accounts().await;
         self.syncer.follow();
         self.syncer.watches.wait_for_lists();
         Ok(())

@@ -42,7 +42,8 @@ pub(crate) async fn pass(
             let state = shared.state();
             stage.retain(|apply| state.awaited_configuration(&apply.desired).is_none());
         }
-        apply_stage(&shared, &cluster, stage).await;
+        let apply = |apply| apply_object(&shared, &cluster, apply);
+        stream::iter(stage).for_each_concurrent(PARALLEL, apply).await;
     }
     let deleted = delete(&shared, &cluster).await;
     in_place.await;
@@ -59,21 +60,6 @@ pub(crate) async fn pass(
         cluster.save_mark(&mark).await?;
     }
     Ok(())
-}
-
-/// Applies the objects of a stage, and waits until the API server serves the kinds that they define.
-async fn apply_stage(shared: &Shared, cluster: &Cluster, stage: Vec<Apply>) {
-    let definitions: Vec<_> = stage
-        .iter()
-        .filter(|apply| apply.desired.id.kind == "CustomResourceDefinition")
-        .map(|apply| apply.desired.id.clone())
-        .collect();
-    stream::iter(stage).for_each_concurrent(PARALLEL, |apply| apply_object(shared, cluster, apply)).await;
-    for id in definitions {
-        if !cluster.established(&id).await {
-            warn!(object = %id, "definition not established yet");
-        }
-    }
 }
 
 async fn apply_object(shared: &Shared, cluster: &Cluster, apply: Apply) {

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
 use qonnect_net::response;
-use qonnect_net::retry::Backoff;
+use qonnect_net::retry::{Backoff, jittered};
 use qonnect_schema::api::{
     Authority, Grant, Heartbeat, Neighbours, ProxyCertificate, Registration, ReleaseFolder, ReleaseHint,
     Report, ReportedEvent, SigningRequest,
@@ -151,7 +151,7 @@ impl Uplink {
     /// Registers the agent, then sends heartbeats as long polls. Each response may announce a release.
     async fn poll(&self) {
         let mut backoff = Backoff::new(BACKOFF_FIRST, BACKOFF_MAX);
-        let (mut interval, mut is_lost) = (HEARTBEAT, false);
+        let (mut interval, mut is_lost, mut is_refused) = (HEARTBEAT, false, false);
         let mut registered: Option<Registration> = None;
         let mut registered_at = None;
         if lock(&self.registration).kubernetes_version.is_empty() {
@@ -174,6 +174,7 @@ impl Uplink {
             match result {
                 Ok(grant) => {
                     backoff.succeeded();
+                    is_refused = false;
                     if std::mem::take(&mut is_lost) {
                         info!("a lead answers again");
                     }
@@ -194,7 +195,18 @@ impl Uplink {
                     if !std::mem::replace(&mut is_lost, true) {
                         warn!(%error, "lead lost, will retry");
                     }
-                    self.leads.back_off(backoff.failed()).await;
+                    if let Error::Refused { code: 401 | 403 | 409, .. } = error
+                        && !std::mem::replace(&mut is_refused, true)
+                    {
+                        warn!(%error, "the leads do not accept this agent, will retry");
+                    }
+                    if let Error::Refused { successor: Some(incarnation), .. } = error {
+                        info!("taking over from an agent whose clock was ahead");
+                        lock(&self.registration).incarnation = incarnation;
+                        backoff.succeeded();
+                    }
+                    // With a longer pause, the cluster could count as silent when the leads return.
+                    self.leads.back_off(backoff.failed().min(jittered(interval))).await;
                 }
             }
         }
@@ -236,6 +248,7 @@ impl Uplink {
                 continue;
             }
             while let Some((report, last_event)) = self.reports.next() {
+                let report = Report { incarnation: lock(&self.registration).incarnation, ..report };
                 match self.leads.send(Method::PUT, "report", &report, CALL_TIMEOUT).await {
                     Ok(Grant { repeat: true, .. }) => {
                         info!(
@@ -282,13 +295,7 @@ impl Uplink {
 
     /// Returns the files of the release at a commit, if the lead in use hands them on. Git has them in any case.
     pub(crate) async fn release(&self, commit: &str) -> Option<ReleaseFolder> {
-        let download = async {
-            let response = self.leads.get("release", OPTIONAL_TIMEOUT).await?;
-            let max = usize::try_from(LIMITS.total_bytes).unwrap_or(usize::MAX);
-            let bytes = response::body(response, max).await.map_err(Error::Unreachable)?;
-            serde_json::from_slice(&bytes).map_err(|error| Error::Unreachable(error.to_string()))
-        };
-        match download.await {
+        match download(&self.leads, OPTIONAL_TIMEOUT).await {
             Ok(folder) => Some(folder).filter(|folder: &ReleaseFolder| folder.commit == commit),
             Err(error) => {
                 debug!(%error, "the lead does not hand on the release; fetching it from Git");
@@ -322,6 +329,28 @@ impl Uplink {
         }
         self.leads.get("neighbours", OPTIONAL_TIMEOUT).await.ok()?.json().await.ok()
     }
+}
+
+/// Asks one lead after the other for the newest release of the cluster. `None`: nothing is published for it.
+pub(crate) async fn release_of_leads(config: &Config) -> Result<Option<ReleaseFolder>, String> {
+    let mut why = "none are configured".to_owned();
+    for lead in &config.leads {
+        let config = Config { leads: vec![lead.clone()], ..config.clone() };
+        let lead = Leads::new(&config, Arc::default()).map_err(|error| error.to_string())?;
+        match download(&lead, CALL_TIMEOUT).await {
+            Ok(folder) => return Ok(Some(folder)),
+            Err(Error::Refused { code: 404, .. }) => return Ok(None),
+            Err(error) => why = error.to_string(),
+        }
+    }
+    Err(why)
+}
+
+async fn download(leads: &Leads, timeout: Duration) -> Result<ReleaseFolder, Error> {
+    let response = leads.get("release", timeout).await?;
+    let max = usize::try_from(LIMITS.total_bytes).unwrap_or(usize::MAX);
+    let bytes = response::body(response, max).await.map_err(Error::Unreachable)?;
+    serde_json::from_slice(&bytes).map_err(|error| Error::Unreachable(error.to_string()))
 }
 
 /// Returns how long to wait before the next call of the same kind.

@@ -2,7 +2,8 @@
 #
 # The agent itself reads what runs there, but no Secrets. It makes the namespaces of applications, and a service account in each of them, which
 # writes the objects of that application. The policy at the end keeps the agent out of all other namespaces. So neither the agent nor an
-# application can take over the cluster. An application that brings further kinds needs a further rule in `qonnect-application`.
+# application can take over the cluster. An application that brings further kinds needs a further rule in `qonnect-application`, and one that
+# manages the cluster itself has to be trusted: agent/README.md says how.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -26,6 +27,12 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get, list, watch, create, patch, update, delete]
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    verbs: [get, list, watch]
+  - apiGroups: [metrics.k8s.io]
+    resources: [nodes]
+    verbs: [list]
   # The accounts of applications, and the only role that the agent can give to them.
   - apiGroups: [""]
     resources: [serviceaccounts]
@@ -40,6 +47,11 @@ rules:
   - apiGroups: [""]
     resources: [serviceaccounts]
     resourceNames: [qonnect]
+    verbs: [impersonate]
+  # The user of trusted applications. It has no rights until the owner of the cluster trusts one.
+  - apiGroups: [""]
+    resources: [users]
+    resourceNames: ["qonnect:trusted"]
     verbs: [impersonate]
   # They lead callers to components on other clusters.
   - apiGroups: [discovery.k8s.io]
@@ -119,6 +131,32 @@ rules:
     verbs: [create, patch, update, delete]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
+    verbs: [create, patch, update, delete]
+  # Kubernetes lets a Role grant only what its writer may do. Those of many programs are for events and for electing a leader.
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [roles, rolebindings]
+    verbs: [create, patch, update, delete]
+  - apiGroups: ["", events.k8s.io]
+    resources: [events]
+    verbs: [create, patch, update, delete]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create, patch, update, delete]
+  # Common custom resources.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [httproutes, grpcroutes, tlsroutes, tcproutes, udproutes, referencegrants]
+    verbs: [create, patch, update, delete]
+  - apiGroups: [cert-manager.io]
+    resources: [certificates, issuers]
+    verbs: [create, patch, update, delete]
+  - apiGroups: [monitoring.coreos.com]
+    resources: [servicemonitors, podmonitors, prometheusrules]
+    verbs: [create, patch, update, delete]
+  - apiGroups: [bitnami.com]
+    resources: [sealedsecrets]
+    verbs: [create, patch, update, delete]
+  - apiGroups: [external-secrets.io]
+    resources: [externalsecrets, secretstores]
     verbs: [create, patch, update, delete]
 ---
 # RBAC cannot say "only in namespaces that the agent has made", and this policy does.

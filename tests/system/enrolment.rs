@@ -152,7 +152,7 @@ async fn prepare(plane: &ControlPlane, objects: &str) -> Api<Secret> {
 fn agent(fleet: &Fleet, plane: &ControlPlane, objects: &str) -> Process {
     let config = objects.split("\n---\n").find(|text| text.contains("kind: ConfigMap")).unwrap();
     let config: Value = qonnect_schema::yaml::from_str(config).unwrap();
-    let config = config["data"]["agent.yaml"].as_str().unwrap().replace("0.0.0.0:7481", "127.0.0.1:0");
+    let config = config["data"]["agent.yaml"].as_str().unwrap().replace("[::]:7481", "127.0.0.1:0");
     let file = fleet.folder.join("agent.yaml");
     std::fs::write(&file, config).unwrap();
     let mut command = Command::new(programs::agent());
@@ -239,6 +239,7 @@ async fn a_token_gives_one_certificate_which_is_renewed_until_it_is_revoked() {
         String::from_utf8(output.stderr).unwrap()
     };
     assert!(as_agent().contains("names `cluster/home`"), "{}", as_agent());
+    fleet.fails("ann", &["cluster", "revoke", "hone"], "the fleet has no cluster `hone`");
     fleet.succeeds("ann", &["cluster", "revoke", "home"]);
 
     assert!(as_agent().contains("the certificate of `cluster/home` is revoked"), "{}", as_agent());
@@ -248,7 +249,41 @@ async fn a_token_gives_one_certificate_which_is_renewed_until_it_is_revoked() {
         if agent.log().contains(refusal) { Ok(()) } else { Err(agent.tail()) }
     })
     .await;
+
+    // It joins again, and the running agent finds the token.
+    let added = fleet.succeeds("ann", &["cluster", "add", "home"]);
+    prepare(&plane, &fleet.succeeds("nobody", &[&command(&added, "join")[..], &["--dry-run"]].concat()))
+        .await;
+    wait_for("a certificate that is accepted", PATIENCE, async || {
+        if as_agent().contains("names `cluster/home`") { Ok(()) } else { Err(agent.tail()) }
+    })
+    .await;
     no_secret_in(&fleet.folder, login[3]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn tokens_of_people_last_beside_each_other_and_end_with_a_revocation() {
+    let fleet = Fleet::start().await;
+    fleet.log_in().await;
+    let invited = [(); 3].map(|()| fleet.succeeds("ann", &["invite", "reader"]));
+    fleet.succeeds("first", &command(&invited[0], "login"));
+    fleet.succeeds("second", &command(&invited[1], "login"));
+
+    // Commands that all find the renewal due leave a certificate that fits its key.
+    let login = fleet.folder.join("first/.config/qonnect/login.json");
+    for _ in 0..5 {
+        std::fs::write(&login, json!({"leads": [fleet.url], "renewAt": "2000-01-01T00:00:00Z"}).to_string())
+            .unwrap();
+        std::thread::scope(|scope| {
+            for _ in 0..4 {
+                scope.spawn(|| fleet.succeeds("first", &["get", "clusters"]));
+            }
+        });
+    }
+
+    fleet.succeeds("ann", &["revoke", "admin", "reader"]);
+    fleet.fails("third", &command(&invited[2], "login"), "`reader` was revoked after this token was made");
+    fleet.log_in().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

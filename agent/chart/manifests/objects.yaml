@@ -50,7 +50,7 @@ data:
     key: /etc/qonnect-secrets/identity/tls.key
     leads:
     - https://leads.example.org:7480
-    probes: 0.0.0.0:7481
+    probes: '[::]:7481'
     repository:
       tokenFile: /etc/qonnect-secrets/git/token
       url: https://git.example.org/fleet.git
@@ -117,6 +117,20 @@ rules:
   - update
   - delete
 - apiGroups:
+  - apiextensions.k8s.io
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - metrics.k8s.io
+  resources:
+  - nodes
+  verbs:
+  - list
+- apiGroups:
   - ""
   resources:
   - serviceaccounts
@@ -146,6 +160,14 @@ rules:
   - qonnect
   resources:
   - serviceaccounts
+  verbs:
+  - impersonate
+- apiGroups:
+  - ""
+  resourceNames:
+  - qonnect:trusted
+  resources:
+  - users
   verbs:
   - impersonate
 - apiGroups:
@@ -290,6 +312,89 @@ rules:
   - patch
   - update
   - delete
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - roles
+  - rolebindings
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - ""
+  - events.k8s.io
+  resources:
+  - events
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - coordination.k8s.io
+  resources:
+  - leases
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - gateway.networking.k8s.io
+  resources:
+  - httproutes
+  - grpcroutes
+  - tlsroutes
+  - tcproutes
+  - udproutes
+  - referencegrants
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - cert-manager.io
+  resources:
+  - certificates
+  - issuers
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - monitoring.coreos.com
+  resources:
+  - servicemonitors
+  - podmonitors
+  - prometheusrules
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - bitnami.com
+  resources:
+  - sealedsecrets
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - external-secrets.io
+  resources:
+  - externalsecrets
+  - secretstores
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -387,17 +492,18 @@ spec:
         app.kubernetes.io/instance: qonnect-agent
         app.kubernetes.io/component: agent
       annotations:
-        checksum/config: 8d085fbb3a9dfde6a24d00275e1854ea2315c2202895f0e148cf624481d98802
+        checksum/config: 53e3bca364b1cc1375c862375ae89c7f0f9f88eaa70d1865c88f0f9a6f0b8466
     spec:
       serviceAccountName: agent
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: agent
           image: "qonnect-agent:local"

@@ -11,8 +11,11 @@
 {{- end }}
 {{- $config := dict
   "data" "/var/lib/qonnect"
-  "probes" "0.0.0.0:7481"
+  "probes" "[::]:7481"
   "repository" $repository }}
+{{- with .Values.applications.trusted }}
+{{- $_ := set $config "trusted" . }}
+{{- end }}
 {{- if eq .Values.identity.type "join" }}
 {{- $_ := set $config "enrolment" (dict "secretName" .Values.identity.secretName) }}
 {{- else if eq .Values.identity.type "token" }}

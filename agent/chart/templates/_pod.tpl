@@ -4,12 +4,10 @@
 serviceAccountName: agent
 enableServiceLinks: false
 securityContext:
-  runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
+  {{- /* `helm upgrade --reuse-values` brings no defaults for new values. */}}
+  {{- $before := dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 "fsGroupChangePolicy" "OnRootMismatch"
+    "seccompProfile" (dict "type" "RuntimeDefault") }}
+  {{- .Values.podSecurityContext | default $before | toYaml | nindent 2 }}
 {{- range $field := list "imagePullSecrets" "affinity" "nodeSelector" "tolerations" "priorityClassName" }}
 {{- with index $.Values $field }}
 {{ dict $field . | toYaml }}

@@ -10,3 +10,15 @@
 {{ toYaml $object }}
 {{- end }}
 {{- end }}
+{{- if (include "qonnect-agent.config" . | fromYaml).trusted }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: qonnect-trusted
+  labels:
+    {{- include "qonnect-agent.labels" . | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}
+subjects:
+  - {apiGroup: rbac.authorization.k8s.io, kind: User, name: "qonnect:trusted"}
+{{- end }}

@@ -1,6 +1,6 @@
 //! The user that writes an object: the agent itself, or a service account that has only the permissions of its application.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use qonnect_schema::layout::SERVICES;
@@ -8,6 +8,17 @@ use qonnect_schema::manifest::ObjectId;
 use serde::Deserialize;
 
 use qonnect_schema::folder::{Owner, Verified};
+
+/// The user that writes the objects of trusted applications. It is no service account, so no release can name it and no pod can run as it.
+pub const TRUSTED: &str = "qonnect:trusted";
+
+/// Returns the end of a message that says how the owner of a cluster trusts an application.
+pub fn how_to_trust(application: &str) -> String {
+    format!(
+        "the owner of the cluster can trust it: `qonnect upgrade --image IMAGE --trust {application}`, or \
+         `applications.trusted` of the agent's chart"
+    )
+}
 
 /// The service accounts from the agent's configuration. A release cannot change them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
@@ -20,6 +31,9 @@ pub struct Accounts {
     /// The ClusterRole that the agent binds to each of these accounts, in the namespace of its application. It then also makes the accounts.
     /// `None`: people make them and give them their rights.
     pub cluster_role: Option<String>,
+    /// The applications that are written as [`TRUSTED`].
+    #[serde(skip)]
+    pub trusted: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -36,8 +50,8 @@ impl Accounts {
     pub fn usual() -> Self {
         Self {
             service_account_name: Some("qonnect".into()),
-            applications: BTreeMap::new(),
             cluster_role: Some(Self::ROLE.into()),
+            ..Self::default()
         }
     }
 
@@ -49,6 +63,9 @@ impl Accounts {
         // these objects.
         if owner.is_namespace() || (*owner.component == *SERVICES && !is_proxied(&id.kind)) {
             return None;
+        }
+        if self.trusted.contains(&*owner.application) {
+            return Some(TRUSTED.into());
         }
         // The account is in the namespace of the application, also if the object is in another one.
         let released = release.and_then(|release| namespace(release, owner));
@@ -91,7 +108,7 @@ mod tests {
         let accounts = Accounts {
             service_account_name: Some("deployer".into()),
             applications: [("shop".into(), Account { service_account_name: "seller".into() })].into(),
-            cluster_role: None,
+            ..Accounts::default()
         };
         let shop = Owner::new("shop", "web");
         let map = id("ConfigMap", "shop-live");
@@ -135,5 +152,9 @@ mod tests {
         for accounts in [accounts, Accounts::default()] {
             assert_eq!(user(&accounts, &release).as_deref(), Some("system:serviceaccount:shop-live:seller"));
         }
+        // Trust belongs to the name of an application, which another one cannot take like a namespace.
+        let trusting = |name: &str| Accounts { trusted: [name.into()].into(), ..Accounts::usual() };
+        assert_eq!(user(&trusting("shop"), &release).as_deref(), Some(TRUSTED));
+        assert_ne!(user(&trusting("shop-live"), &release).as_deref(), Some(TRUSTED));
     }
 }

@@ -20,6 +20,7 @@ pub mod hooks;
 pub mod immutable;
 pub mod order;
 pub mod ownership;
+pub mod pod_security;
 pub mod prune;
 pub mod spelling;
 

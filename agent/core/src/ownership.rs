@@ -36,7 +36,18 @@ pub fn last_manager(object: &Value) -> Option<&str> {
 
 /// Returns true if the agent has applied this object before, so that it does not belong to others.
 pub fn is_applied_by_us(object: &Value) -> bool {
-    managers(object).any(|entry| entry["manager"] == FIELD_MANAGER && entry["operation"] == "Apply")
+    managers(object).any(is_our_apply)
+}
+
+fn is_our_apply(entry: &Value) -> bool {
+    entry["manager"] == FIELD_MANAGER && entry["operation"] == "Apply"
+}
+
+/// Returns true if the agent's last apply has set this label, so that an apply without it would remove it.
+pub fn applies_label(object: &Value, label: &str) -> bool {
+    let has_label =
+        |entry: &Value| !entry["fieldsV1"]["f:metadata"]["f:labels"][format!("f:{label}")].is_null();
+    managers(object).any(|entry| is_our_apply(entry) && has_label(entry))
 }
 
 /// How to resolve conflicts with other field managers.
@@ -55,8 +66,10 @@ pub fn resolve(conflicts: &[Conflict], live: &Value, scaled: bool) -> Option<Res
     if conflicts.is_empty() || !is_applied_by_us(live) {
         return None;
     }
+    // What the agent has patched conflicts with what it applies, although the manager has the same name.
+    let is_controller = |manager: &str| manager != FIELD_MANAGER && !is_by_hand(manager);
     let stays =
-        |conflict: &&Conflict| !is_by_hand(&conflict.manager) || (scaled && conflict.field == REPLICAS);
+        |conflict: &&Conflict| is_controller(&conflict.manager) || (scaled && conflict.field == REPLICAS);
     let leave: Vec<Conflict> = conflicts.iter().filter(stays).cloned().collect();
     let take = leave.len() < conflicts.len();
     Some(Resolution { leave, take })
@@ -82,9 +95,7 @@ pub fn taken_over(live: &Value) -> Option<Vec<Value>> {
     if taken.is_empty() {
         return None;
     }
-    let ours = |entry: &&Value| {
-        entry["manager"] == FIELD_MANAGER && entry["operation"] == "Apply" && entry["subresource"].is_null()
-    };
+    let ours = |entry: &&Value| is_our_apply(entry) && entry["subresource"].is_null();
     let mut fields = Map::new();
     for entry in others.iter().filter(|entry| ours(entry)).chain(&taken) {
         unite(&mut fields, &entry["fieldsV1"]);

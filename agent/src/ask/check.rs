@@ -10,6 +10,7 @@ use qonnect_agent_core::inventory::NAMESPACE;
 use qonnect_git::signature::Signer;
 use qonnect_net::response;
 use qonnect_schema::folder::Verified;
+use qonnect_schema::kinds;
 use reqwest::Response;
 
 use super::mesh::{is_used, mesh};
@@ -124,22 +125,26 @@ async fn repository(config: &Config, findings: &mut Findings) -> Option<Verified
     }
 }
 
-/// Returns the kinds of the release, with the accounts that write them.
+/// Returns the kinds of the release, with the accounts that write them, and whether the release defines them.
 fn managed_kinds<'a>(
     accounts: &'a Accounts,
     release: &'a Verified,
-) -> impl Iterator<Item = ManagedKind> + 'a {
-    release.objects.iter().map(|object| {
+) -> impl Iterator<Item = (ManagedKind, bool)> + 'a {
+    let definitions = release.objects.iter().filter(|object| object.id.kind == "CustomResourceDefinition");
+    let defined: BTreeSet<_> = definitions.filter_map(|object| kinds::defined(&object.object())).collect();
+    release.objects.iter().map(move |object| {
         let user = accounts.user(&object.owner, &object.id, Some(release));
         let namespace = user.as_ref().map_or(String::new(), |_| object.id.namespace.clone());
-        ManagedKind { api_version: object.api_version.clone(), kind: object.id.kind.clone(), user, namespace }
+        let kind = object.id.kind.clone();
+        let is_defined = defined.contains(&(object.id.group.clone(), kind.clone()));
+        (ManagedKind { api_version: object.api_version.clone(), kind, user, namespace }, is_defined)
     })
 }
 
 /// Checks the rights of the agent. `makes_accounts`: it makes the accounts of applications, and they look into its namespaces.
 async fn rights(
     cluster: &Cluster,
-    mut kinds: BTreeSet<ManagedKind>,
+    kinds: BTreeSet<(ManagedKind, bool)>,
     makes_accounts: bool,
     findings: &mut Findings,
 ) {
@@ -157,35 +162,36 @@ async fn rights(
             Right::new("", "configmaps", Some(NAMESPACE), &["get", "list", "create", "patch"]),
             "the inventory cannot be kept, so nothing is applied",
         ),
+        (
+            Right::new("apiextensions.k8s.io", "customresourcedefinitions", None, &["list"]),
+            "an application cannot be removed after the definition of one of its kinds",
+        ),
+        (Right::new("metrics.k8s.io", "nodes", None, &["list"]), "the usage of the nodes is not measured"),
     ];
     let binding = Right::new("rbac.authorization.k8s.io", "rolebindings", None, &["create", "patch"]);
     let look = match makes_accounts {
         true => (binding, "the accounts of applications get no rights"),
         false => (Right::new("*", "*", None, &["list"]), "namespaces of removed applications are kept"),
     };
-    if makes_accounts {
-        // Their accounts are made with the first object, and read the Secrets.
-        kinds.clear();
-    }
     for (right, consequence) in own.into_iter().chain([look]) {
         check_right(cluster, &right, consequence, findings).await;
     }
-    for user in kinds.iter().filter_map(|kind| kind.user.as_ref()).collect::<BTreeSet<_>>() {
+    for user in kinds.iter().filter_map(|(kind, _)| kind.user.as_ref()).collect::<BTreeSet<_>>() {
         let right = Right::to_impersonate(user);
         check_right(cluster, &right, "its application cannot be applied", findings).await;
     }
-    for managed in kinds {
+    for (managed, is_defined) in kinds {
         let ManagedKind { api_version, kind, .. } = &managed;
         let subject = format!("kind {kind}");
         match cluster.rights_to_manage(&managed).await {
-            Ok(rights) if rights.is_empty() => {
+            Ok(rights) if rights.is_empty() && !is_defined => {
                 let text = format!(
                     "the cluster serves no {kind} of {api_version}; install its definition, or add it to the release"
                 );
                 findings.add(&subject, Err(text));
             }
             Ok(rights) => {
-                for right in rights {
+                for right in rights.into_iter().filter(|right| !right.verbs.is_empty()) {
                     check_right(cluster, &right, "the release has such objects", findings).await;
                 }
             }

@@ -9,10 +9,17 @@ use serde_json::Value;
 use super::newest::{Newest, newest};
 use crate::cluster::{Cluster, DryRun};
 use crate::config::Config;
+use crate::identity::Identity;
 use crate::sync::PARALLEL;
 
 /// Writes to standard output what would change. Returns whether anything would.
 pub async fn diff(config: &Config) -> anyhow::Result<bool> {
+    let mut config = config.clone();
+    if let Some(identity) = Identity::configure(&mut config) {
+        // Only an agent that cannot read the repository needs its certificate here.
+        identity.borrow().await.ok();
+    }
+    let config = &config;
     let Some(Newest { release, .. }) = newest(config).await? else {
         println!("the leads have published nothing for this cluster yet");
         return Ok(false);

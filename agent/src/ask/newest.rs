@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use anyhow::anyhow;
 use qonnect_git::signature::Signer;
 use qonnect_git::{Depth, Mirror};
 use qonnect_schema::documents::release::Mark;
@@ -10,6 +11,7 @@ use qonnect_schema::layout;
 
 use crate::config::Config;
 use crate::repository::{Error, FETCH_TIMEOUT, LIMITS, check_commit};
+use crate::uplink::release_of_leads;
 
 pub(super) struct Newest {
     pub(super) release: Verified,
@@ -18,7 +20,23 @@ pub(super) struct Newest {
 }
 
 /// Returns the newest release; `None` if the leads have published nothing for this cluster yet.
-pub(super) async fn newest(config: &Config) -> Result<Option<Newest>, Error> {
+pub(super) async fn newest(config: &Config) -> anyhow::Result<Option<Newest>> {
+    match from_git(config).await {
+        Err(error)
+            if error.is_no_access()
+                && !config.repository.has_credentials()
+                && config.repository.signers.is_none() =>
+        {
+            let folder = release_of_leads(config).await;
+            let folder = folder.map_err(|why| anyhow!("{error}; and the leads hand on no release: {why}"))?;
+            let release = folder.map(|folder| verify(&folder.tree(), &config.cluster, &Mark::default(), &[]));
+            Ok(release.transpose()?.map(|release| Newest { release, signer: None }))
+        }
+        found => Ok(found?),
+    }
+}
+
+async fn from_git(config: &Config) -> Result<Option<Newest>, Error> {
     let clone = TemporaryClone(config.data.join(format!("asked-{}.git", std::process::id())));
     let (remote, cluster) = (config.remote(), config.cluster.clone());
     let (branch, signers) = (config.repository.branch.clone(), config.repository.signers.clone());

@@ -18,6 +18,7 @@ pub(super) struct Accounts {
 /// An account that exists and has its role in a namespace.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Grant {
+    /// Empty for the cluster-scoped objects of a trusted application.
     pub(super) namespace: String,
     /// Such as `system:serviceaccount:shop:qonnect`.
     pub(super) user: Arc<str>,
@@ -26,6 +27,11 @@ pub(super) struct Grant {
 impl Accounts {
     pub(super) fn granting(cluster_role: Option<String>) -> Self {
         Self { cluster_role, granted: Mutex::default() }
+    }
+
+    /// If so, each account reads its own objects of the kinds that the agent may not watch.
+    pub(super) fn are_made_by_agent(&self) -> bool {
+        self.cluster_role.is_some()
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeSet<Grant>> {

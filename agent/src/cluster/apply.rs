@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use kube::api::{Api, ListParams, PatchParams};
+use qonnect_agent_core::account::{TRUSTED, how_to_trust};
 use qonnect_agent_core::conflict::{self, Conflict};
+use qonnect_agent_core::immutable;
 use qonnect_agent_core::ownership::{self, Resolution};
 use qonnect_agent_core::spelling::spelled_out;
 use qonnect_agent_core::state::{Apply, FIELD_MANAGER};
-use qonnect_agent_core::{health, immutable};
-use qonnect_schema::documents::snapshot::Health;
 use qonnect_schema::folder;
-use qonnect_schema::layout::{POD_SECURITY, SHARED_NAMESPACE, label};
+use qonnect_schema::layout::{SHARED_NAMESPACE, label};
 use qonnect_schema::manifest::ObjectId;
 use qonnect_schema::scope::is_namespace;
 use serde_json::{Map, Value, json};
@@ -24,10 +24,6 @@ use super::kinds::ServedKind;
 const ATTEMPTS_MAX: usize = 4;
 /// How an API server begins to say that an object does not fit the schema of its kind.
 const NO_TYPE: &str = "failed to create typed patch object";
-/// How long the server may take to serve a kind after its definition was applied.
-const ESTABLISH_TIMEOUT: Duration = Duration::from_secs(15);
-/// How often to look whether it does.
-const ESTABLISH_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(crate) enum Outcome {
     /// The object as the server has it, and the fields that were left to controllers.
@@ -43,78 +39,65 @@ const NEW_ROLE: Duration = Duration::from_millis(200);
 
 impl Cluster {
     pub(crate) async fn apply(&self, apply: &Apply) -> Result<Outcome, ObjectFailure> {
-        within(async {
-            let desired = &apply.desired;
-            let served = self.served(&desired.api_version, &desired.id).await?.by(&apply.user);
-            let mut is_new_namespace = false;
-            if is_namespace(&desired.id) {
-                let live = self.live(&served, &desired.id).await?;
-                is_new_namespace = live.is_none();
-                if is_new_namespace {
-                    // The accounts of an earlier namespace with this name have gone with it.
-                    self.accounts.forget_namespace(&desired.id.name);
-                }
-                // A namespace without the agent's label belongs to others.
-                let labels = live.map(|mut live| live["metadata"]["labels"].take());
-                if let Some(labels) = labels.filter(|labels| labels[label::MANAGED_BY] != label::QONNECT)
-                    && apply.repair.is_none()
-                {
-                    return Ok(Outcome::ForeignNamespace { is_allowed: labels[SHARED_NAMESPACE] == "true" });
-                }
-            }
-            self.ensure_account(&apply.user, &desired.id).await?;
-            let outcome = match self.patch(&served, apply).await {
-                Err(failure)
-                    if failure.reason == IMMUTABLE
-                        && immutable::may_recreate(&desired.id, &desired.object()) =>
-                {
-                    self.delete_to_recreate(&served, &desired.id).await?;
-                    Outcome::Recreated(self.patch(&served, apply).await?.0)
-                }
-                // Either the namespace is missing, or the kind is not served any more. Only in the second case does the
-                // discovery fail.
-                Err(failure) if failure.reason == NOT_FOUND => {
-                    self.kinds.doubt(&desired.api_version);
-                    self.served(&desired.api_version, &desired.id).await?;
-                    return Err(failure);
-                }
-                // Somebody has deleted the account or its role, for example with the whole namespace.
-                Err(failure) if failure.reason == FORBIDDEN && self.accounts.forget(&apply.user) => {
-                    self.ensure_account(&apply.user, &desired.id).await?;
-                    tokio::time::sleep(NEW_ROLE).await;
-                    let (object, left) = self.patch(&served, apply).await?;
-                    Outcome::Applied(object, left)
-                }
-                result => {
-                    let (object, left) = result?;
-                    Outcome::Applied(object, left)
-                }
-            };
-            if is_new_namespace {
-                self.protect_node(&served, &desired.id, &desired.object()).await?;
-            }
-            if desired.id.kind == "CustomResourceDefinition" || desired.id.kind == "APIService" {
-                self.kinds.forget();
-            }
-            Ok(outcome)
-        })
-        .await
+        within(self.write(apply)).await.map_err(|failure| with_advice(failure, apply))
     }
 
-    /// Limits what pods in a new namespace may do on their nodes, unless its manifest says it.
-    async fn protect_node(
-        &self,
-        served: &ServedKind,
-        id: &ObjectId,
-        manifest: &Value,
-    ) -> Result<(), ObjectFailure> {
-        let is_named = !manifest["metadata"]["labels"][POD_SECURITY].is_null();
-        if let Some(level) = self.pod_security.filter(|_| !is_named) {
-            // This is no server-side apply, so the label stays when the manifest is applied again.
-            let labels = json!({POD_SECURITY: level.level()});
-            self.merge(served, id, json!({"metadata": {"labels": labels}})).await?;
+    async fn write(&self, apply: &Apply) -> Result<Outcome, ObjectFailure> {
+        let desired = &apply.desired;
+        let served = self.served(&desired.api_version, &desired.id).await?.by(&apply.user);
+        let mut labelled = None;
+        if is_namespace(&desired.id) {
+            let live = self.live(&served, &desired.id).await?;
+            match live.as_ref().map(|live| &live["metadata"]["labels"]) {
+                // The accounts of an earlier namespace with this name have gone with it.
+                None => self.accounts.forget_namespace(&desired.id.name),
+                // A namespace without the agent's label belongs to others.
+                Some(labels) if labels[label::MANAGED_BY] != label::QONNECT && apply.repair.is_none() => {
+                    return Ok(Outcome::ForeignNamespace { is_allowed: labels[SHARED_NAMESPACE] == "true" });
+                }
+                Some(_) => {}
+            }
+            labelled = self.labelled(apply, live.as_ref());
         }
-        Ok(())
+        let apply = labelled.as_ref().unwrap_or(apply);
+        self.ensure_account(&apply.user, &desired.id).await?;
+        let outcome = match self.patch(&served, apply).await {
+            Err(failure)
+                if failure.reason == IMMUTABLE && immutable::may_recreate(&desired.id, &desired.object()) =>
+            {
+                self.delete_to_recreate(&served, &desired.id).await?;
+                Outcome::Recreated(self.patch(&served, apply).await?.0)
+            }
+            // Either the namespace is missing, or the kind is not served any more. Only in the second case does the
+            // discovery fail.
+            Err(failure) if failure.reason == NOT_FOUND => {
+                self.kinds.doubt(&desired.api_version);
+                self.served(&desired.api_version, &desired.id).await?;
+                return Err(failure);
+            }
+            // Somebody has deleted the account or its role, for example with the whole namespace.
+            Err(failure)
+                if failure.reason == FORBIDDEN && served.namespaced && self.accounts.forget(&apply.user) =>
+            {
+                self.ensure_account(&apply.user, &desired.id).await?;
+                tokio::time::sleep(NEW_ROLE).await;
+                let (object, left) = self.patch(&served, apply).await?;
+                Outcome::Applied(object, left)
+            }
+            result => {
+                let (object, left) = result?;
+                Outcome::Applied(object, left)
+            }
+        };
+        if desired.id.kind == "CustomResourceDefinition" || desired.id.kind == "APIService" {
+            self.kinds.forget();
+        }
+        Ok(outcome)
+    }
+
+    /// Returns the apply of a namespace with the pod security that it has to get, if its manifest lacks that.
+    pub(super) fn labelled(&self, apply: &Apply, live: Option<&Value>) -> Option<Apply> {
+        Some(Apply { desired: self.pod_security.labelled(&apply.desired, live)?, ..apply.clone() })
     }
 
     /// Applies the fields of the manifest. Returns the object, and the fields that were left to controllers.
@@ -226,23 +209,14 @@ impl Cluster {
         let object = apply.desired.object();
         self.negotiate(served, apply, object, true).await.map(|(object, _)| object)
     }
+}
 
-    /// Waits until the server serves the kind of a CustomResourceDefinition. Returns whether it does in time.
-    pub(crate) async fn established(&self, id: &ObjectId) -> bool {
-        let established = async {
-            loop {
-                let served = self.served("apiextensions.k8s.io/v1", id).await.ok();
-                if let Some(served) = served
-                    && let Ok(Some(object)) = self.live(&served, id).await
-                    && health::assess(id, &object).health == Health::Ready
-                {
-                    return;
-                }
-                tokio::time::sleep(ESTABLISH_INTERVAL).await;
-            }
-        };
-        let in_time = tokio::time::timeout(ESTABLISH_TIMEOUT, established).await.is_ok();
-        self.kinds.forget();
-        in_time
+/// Adds how to trust an application, if RBAC has refused its account.
+fn with_advice(mut failure: ObjectFailure, apply: &Apply) -> ObjectFailure {
+    let is_rbac = [" cannot ", "attempting to grant"].iter().any(|words| failure.message.contains(words));
+    if failure.reason == FORBIDDEN && is_rbac && apply.user.as_deref().is_some_and(|user| user != TRUSTED) {
+        let advice = how_to_trust(&apply.desired.owner.application);
+        failure.message = format!("{}. If the application manages the cluster, {advice}", failure.message);
     }
+    failure
 }

@@ -8,8 +8,8 @@ use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::core::{DynamicObject, Request, Resource};
 use kube::{Client, ResourceExt};
+use qonnect_agent_core::pod_security::Floor;
 use qonnect_agent_core::state::FIELD_MANAGER;
-use qonnect_schema::documents::tenant::PodSecurity;
 use qonnect_schema::layout::SIMULATED;
 use qonnect_schema::manifest::ObjectId;
 use serde_json::Value;
@@ -34,8 +34,7 @@ pub(crate) struct Cluster {
     pub(super) client: Client,
     pub(super) kinds: Kinds,
     pub(super) accounts: Accounts,
-    /// The level of the Pod Security Standards for namespaces that the agent makes. `None`: the cluster decides.
-    pub(super) pod_security: Option<PodSecurity>,
+    pub(crate) pod_security: Floor,
     /// Set once the agent's own namespace exists, or its creation was tried.
     pub(super) home: OnceCell<()>,
     pub(crate) network: Network,
@@ -67,7 +66,7 @@ impl Cluster {
             client: connection::client(config, proxy)?,
             kinds: Kinds::default(),
             accounts: Accounts::default(),
-            pod_security: None,
+            pod_security: Floor::default(),
             home: OnceCell::new(),
             network: Network::Real,
         })

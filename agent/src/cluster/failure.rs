@@ -5,6 +5,7 @@ use kube::core::Status;
 use qonnect_agent_core::conflict::{self, Conflict};
 use qonnect_agent_core::immutable;
 use qonnect_agent_core::state::IN_USE;
+pub(super) use qonnect_agent_core::state::NOT_SERVED;
 
 /// Why an object could not be applied or deleted.
 pub(crate) use qonnect_agent_core::state::ObjectFailure;
@@ -17,9 +18,6 @@ pub(super) const FORBIDDEN: &str = "Forbidden";
 
 /// The reason if the object, its namespace or its kind does not exist.
 pub(super) const NOT_FOUND: &str = "NotFound";
-
-/// The reason if the cluster does not serve this version of the kind.
-pub(super) const NOT_SERVED: &str = "NotServed";
 
 /// Returns a failure that passes by itself.
 pub(super) fn transient(reason: &str, message: impl Into<String>) -> ObjectFailure {

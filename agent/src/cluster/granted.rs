@@ -8,7 +8,8 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1::ServiceAccount;
 use k8s_openapi::api::rbac::v1::{ClusterRole, RoleBinding};
 use kube::api::{Api, Patch, PatchParams};
-use qonnect_agent_core::account::Accounts as ApplicationAccounts;
+use qonnect_agent_core::account::{Accounts as ApplicationAccounts, TRUSTED};
+use qonnect_agent_core::pod_security::Floor;
 use qonnect_agent_core::prune::MADE_BY_AGENT;
 use qonnect_agent_core::state::FIELD_MANAGER;
 use qonnect_schema::documents::tenant::PodSecurity;
@@ -16,7 +17,7 @@ use qonnect_schema::manifest::ObjectId;
 use serde_json::json;
 
 use super::accounts::{Accounts, Grant, parts};
-use super::client::Cluster;
+use super::client::{Cluster, within};
 use super::error::Error;
 use super::failure::{ObjectFailure, failure};
 use crate::config::Config;
@@ -36,12 +37,13 @@ impl Cluster {
     /// Finds out who writes the objects of applications. The configuration says it. If it does not, each application gets an account, in
     /// clusters that have the role for them. Clusters of agents that were installed before have none, and the agent writes there itself.
     pub(crate) async fn grant(mut self, config: &Config) -> Result<(Self, ApplicationAccounts), Error> {
-        let Config { impersonate: configured, pod_security, .. } = config;
+        let Config { impersonate: configured, pod_security, trusted, .. } = config;
         let is_usual = *configured == ApplicationAccounts::default() && self.has_role().await?;
         let accounts = if is_usual { ApplicationAccounts::usual() } else { configured.clone() };
         self.accounts = Accounts::granting(accounts.cluster_role.clone());
-        self.pod_security = pod_security.or(accounts.cluster_role.is_some().then_some(PodSecurity::Baseline));
-        Ok((self, accounts))
+        let level = pod_security.or(accounts.cluster_role.is_some().then_some(PodSecurity::Baseline));
+        self.pod_security = Floor { level, trusted: trusted.clone() };
+        Ok((self, ApplicationAccounts { trusted: trusted.clone(), ..accounts }))
     }
 
     async fn has_role(&self) -> Result<bool, Error> {
@@ -60,7 +62,8 @@ impl Cluster {
         user: &Option<Arc<str>>,
         id: &ObjectId,
     ) -> Result<(), ObjectFailure> {
-        let Some(Binding { role, home, account, grant, name }) = self.binding(user, id) else {
+        let Some(Binding { role, home, account, grant, name }) = self.binding(user, &id.namespace) else {
+            self.note_trusted(user, &id.namespace);
             return Ok(());
         };
         if self.accounts.granted().contains(&grant) {
@@ -83,25 +86,45 @@ impl Cluster {
         Ok(())
     }
 
-    /// Returns whether an object has no account yet that the agent would make before it writes the object.
+    /// A trusted application needs no account. It reads its objects like the others.
+    fn note_trusted(&self, user: &Option<Arc<str>>, namespace: &str) {
+        if user.as_deref() == Some(TRUSTED) {
+            self.accounts.add(Grant { namespace: namespace.into(), user: TRUSTED.into() });
+        }
+    }
+
+    /// Finds an account that an earlier run of the agent has made. Without it, the objects that only it may read would seem deleted.
+    pub(crate) async fn find_account(&self, user: Arc<str>, namespace: &str) {
+        let user = Some(user);
+        match self.binding(&user, namespace) {
+            None => self.note_trusted(&user, namespace),
+            Some(Binding { grant, .. }) => {
+                if within(self.lacks_account(&user, namespace)).await.is_ok_and(|lacks| !lacks) {
+                    self.accounts.add(grant);
+                }
+            }
+        }
+    }
+
+    /// Returns whether the agent has yet to give an account its role in a namespace.
     pub(super) async fn lacks_account(
         &self,
         user: &Option<Arc<str>>,
-        id: &ObjectId,
+        namespace: &str,
     ) -> Result<bool, ObjectFailure> {
-        let Some(Binding { grant, name, .. }) = self.binding(user, id) else { return Ok(false) };
+        let Some(Binding { grant, name, .. }) = self.binding(user, namespace) else { return Ok(false) };
         let bindings: Api<RoleBinding> = Api::namespaced(self.client.clone(), &grant.namespace);
         Ok(bindings.get_metadata_opt(&name).await.map_err(failure)?.is_none())
     }
 
     /// Returns what gives an account its role in the namespace of an object; `None` if the agent does not make the accounts.
-    fn binding<'a>(&'a self, user: &'a Option<Arc<str>>, id: &ObjectId) -> Option<Binding<'a>> {
+    fn binding<'a>(&'a self, user: &'a Option<Arc<str>>, namespace: &str) -> Option<Binding<'a>> {
         let (user, role) = (user.as_ref()?, self.accounts.cluster_role.as_ref()?);
         let (home, account) = parts(user)?;
-        let is_home = id.namespace.is_empty() || id.namespace == home;
+        let is_home = namespace.is_empty() || namespace == home;
         let (namespace, name) = match is_home {
             true => (home, account.to_owned()),
-            false => (id.namespace.as_str(), format!("{account}-of-{home}")),
+            false => (namespace, format!("{account}-of-{home}")),
         };
         let grant = Grant { namespace: namespace.to_owned(), user: user.clone() };
         Some(Binding { role, home, account, grant, name })

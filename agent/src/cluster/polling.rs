@@ -7,7 +7,6 @@ use std::time::Duration;
 use kube::api::ListParams;
 use kube::core::{DynamicObject, ObjectList, Request, Resource};
 use qonnect_net::retry::Backoff;
-use qonnect_schema::kinds::is_custom;
 use qonnect_schema::layout::label;
 use serde::de::DeserializeOwned;
 use tokio::sync::mpsc;
@@ -25,13 +24,7 @@ const LIST_INTERVAL: Duration = Duration::from_secs(15);
 impl Cluster {
     /// Returns whether the agent itself may not read a kind, so that the accounts of applications do it.
     pub(super) fn reads_by_accounts(&self, api_version: &str, kind: &str) -> bool {
-        self.accounts.cluster_role.is_some() && (api_version, kind) == ("v1", "Secret")
-    }
-
-    /// Returns whether the accounts of applications read their objects of a kind if the agent itself may not.
-    pub(super) fn may_read_by_accounts(&self, served: &ServedKind) -> bool {
-        self.accounts.cluster_role.is_some()
-            && (!served.namespaced || is_custom(&served.resource.group, &served.resource.kind))
+        self.accounts.are_made_by_agent() && (api_version, kind) == ("v1", "Secret")
     }
 
     /// Lists the objects of a kind again and again, until the receiver is dropped.
@@ -70,7 +63,7 @@ impl Cluster {
         // One account is enough for each namespace.
         let users: BTreeMap<_, _> = grants.into_iter().map(|grant| (grant.namespace, grant.user)).collect();
         let (mut found, mut is_complete) = (Vec::new(), true);
-        for (namespace, user) in &users {
+        for (namespace, user) in users.iter().filter(|(namespace, _)| !namespace.is_empty()) {
             match self.list_as::<ObjectList<DynamicObject>>(served, namespace, Some(user), params).await {
                 Ok(list) => found.extend(list.items.iter().map(|object| changed(served, object))),
                 Err(_) if self.is_namespace_gone(namespace).await => {

@@ -6,12 +6,14 @@ use std::sync::Arc;
 use k8s_openapi::api::authorization::v1::{
     ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec,
 };
-use kube::api::{GetParams, PostParams};
-use kube::core::{Request, Resource};
+use k8s_openapi::api::rbac::v1::{ClusterRole, PolicyRule};
+use kube::api::{Api, GetParams, PostParams};
+use kube::core::{ApiResource, Request, Resource};
 use qonnect_agent_core::state::Apply;
+use qonnect_schema::scope::is_namespace;
 use serde_json::Value;
 
-use super::accounts::as_user;
+use super::accounts::{as_user, parts};
 use super::client::{Cluster, within};
 use super::error::Error;
 use super::failure::{ObjectFailure, failure};
@@ -43,12 +45,13 @@ impl Right {
         }
     }
 
-    /// Returns the right to act as a service account, `system:serviceaccount:NAMESPACE:NAME`.
+    /// Returns the right to act as a user, such as `system:serviceaccount:NAMESPACE:NAME`.
     pub(crate) fn to_impersonate(user: &str) -> Self {
-        let mut parts = user.split(':').skip(2);
-        let namespace = parts.next();
-        let right = Self::new("", "serviceaccounts", namespace, &["impersonate"]);
-        Self { name: parts.next().map(Into::into), ..right }
+        let (resource, namespace, name) = match parts(user) {
+            Some((namespace, name)) => ("serviceaccounts", Some(namespace), name),
+            None => ("users", None, user),
+        };
+        Self { name: Some(name.into()), ..Self::new("", resource, namespace, &["impersonate"]) }
     }
 }
 
@@ -156,14 +159,27 @@ impl Cluster {
         let right = |namespace, verbs: &[&str]| {
             Right::new(&served.resource.group, &served.resource.plural, namespace, verbs)
         };
-        let (look, write) = (["get", "list", "watch"], ["get", "create", "patch", "delete"]);
-        Ok(match &kind.user {
-            None => vec![right(None, &["get", "list", "watch", "create", "patch", "delete"])],
-            Some(user) => {
-                let namespace = served.namespaced.then_some(kind.namespace.as_str());
-                vec![right(None, &look), Right { user: Some(user.clone()), ..right(namespace, &write) }]
-            }
-        })
+        if kind.user.is_none() {
+            return Ok(vec![right(None, &["get", "list", "watch", "create", "patch", "delete"])]);
+        }
+        let namespace = served.namespaced.then_some(kind.namespace.as_str());
+        let mut write =
+            Right { user: kind.user.clone(), ..right(namespace, &["get", "create", "patch", "delete"]) };
+        if served.namespaced
+            && self.lacks_account(&kind.user, &kind.namespace).await.map_err(|failure| failure.message)?
+        {
+            // The account gets its role with the first object.
+            let rules = self.rules_of_accounts().await.map_err(|error| failure(error).message)?;
+            let granted = |verb: &String| rules.iter().any(|rule| grants(rule, &served.resource, verb));
+            write.verbs.retain(|verb| !granted(verb));
+        }
+        let look = (!self.accounts.are_made_by_agent()).then(|| right(None, &["get", "list", "watch"]));
+        Ok(look.into_iter().chain([write]).collect())
+    }
+
+    async fn rules_of_accounts(&self) -> Result<Vec<PolicyRule>, kube::Error> {
+        let Some(name) = &self.accounts.cluster_role else { return Ok(Vec::new()) };
+        Ok(Api::<ClusterRole>::all(self.client.clone()).get(name).await?.rules.unwrap_or_default())
     }
 
     /// Asks what an apply would change.
@@ -175,11 +191,21 @@ impl Cluster {
         let desired = &apply.desired;
         let served = self.served(&desired.api_version, &desired.id).await?.by(&apply.user);
         // The account is made with the first object of its application. So there is no object without it.
-        if self.lacks_account(&apply.user, &desired.id).await? {
+        if self.lacks_account(&apply.user, &desired.id.namespace).await? {
             return Ok(DryRun::Created);
         }
         let Some(before) = self.live(&served, &desired.id).await? else { return Ok(DryRun::Created) };
-        let after = self.preview(&served, apply).await?;
+        let labelled = is_namespace(&desired.id).then(|| self.labelled(apply, Some(&before))).flatten();
+        let after = self.preview(&served, labelled.as_ref().unwrap_or(apply)).await?;
         Ok(DryRun::Applied { before, after })
     }
+}
+
+/// Returns whether a rule of RBAC permits a verb on all objects of a resource.
+fn grants(rule: &PolicyRule, resource: &ApiResource, verb: &str) -> bool {
+    let has = |names: &[String], name: &str| names.iter().any(|one| one == "*" || one == name);
+    has(rule.api_groups.as_deref().unwrap_or_default(), &resource.group)
+        && has(rule.resources.as_deref().unwrap_or_default(), &resource.plural)
+        && has(&rule.verbs, verb)
+        && rule.resource_names.as_ref().is_none_or(Vec::is_empty)
 }

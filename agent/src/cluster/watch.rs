@@ -22,7 +22,7 @@ use super::kinds::ServedKind;
 
 /// How many objects a page of a list has. Small pages keep memory low, and the token for the next page expires after some
 /// minutes.
-const PAGE: u32 = 500;
+const PAGE: u32 = 100;
 /// After this time the server ends a watch, and the next one continues from there. A watch that lasts longer has thus lost
 /// its connection. Bookmarks would show that as well, but not every server sends them in time.
 const WATCH_SECS: u32 = 75;
@@ -30,7 +30,7 @@ const _: () = assert!(
     (WATCH_SECS as u64) < SILENCE_MAX.as_secs(),
     "a watch without events would count as a lost connection"
 );
-/// How often to look whether the cluster serves a kind that it did not serve before.
+/// The longest pause between two looks at whether the cluster serves a kind that it did not serve before.
 const UNSERVED_INTERVAL: Duration = Duration::from_secs(30);
 
 /// The objects of a kind that are watched.
@@ -116,7 +116,7 @@ impl Cluster {
                     {
                         return;
                     }
-                    tokio::time::sleep(UNSERVED_INTERVAL).await;
+                    tokio::time::sleep(backoff.failed()).await;
                 }
                 Err(error) => {
                     warn!(kind, error = failure::message(&error), "kind not found, will retry");
@@ -166,7 +166,7 @@ impl Cluster {
                     Some(status)
                         if status.code == 403
                             && selection == Selection::Owned
-                            && self.may_read_by_accounts(served) =>
+                            && self.accounts.are_made_by_agent() =>
                     {
                         self.follow_by_accounts(served, events).await;
                         break;

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use qonnect_agent_core::account::Accounts;
 use qonnect_agent_core::inventory::{SUCCEEDED, decode_succeeded};
 use qonnect_agent_core::retained::{self, RETAINED};
 use qonnect_agent_core::state::State;
@@ -63,7 +62,7 @@ async fn attempt(
 ) -> Result<(Arc<Cluster>, State, Mark), Error> {
     let cluster = Cluster::connect(config).await?.with_network().await?;
     let (cluster, accounts) = cluster.grant(config).await?;
-    if accounts == Accounts::default() {
+    if accounts.service_account_name.is_none() && accounts.applications.is_empty() {
         warn!("{WITHOUT_ACCOUNTS}");
     }
     uplink.set_kubernetes_version(&cluster.version().await?);
@@ -72,6 +71,7 @@ async fn attempt(
     let inventory = if records == Records::Former { Default::default() } else { inventory };
     let state = config.state(inventory, accounts).with_cluster_id(cluster.id().await?);
     let mut state = state
+        .with_pod_security(cluster.pod_security.clone())
         .with_endpoint_slices(cluster.may_write_endpoint_slices().await?)
         .with_exports(cluster.exports().await?);
     state.restore_succeeded(decode_succeeded(&cluster.load(SUCCEEDED).await?));

@@ -30,7 +30,7 @@ pub(super) struct Fetcher {
     cluster: String,
     /// How often to fetch from Git while no lead answers.
     poll: Duration,
-    /// True if the agent has a token or key for Git. Without one, it gets releases from the leads, unless the repository is public.
+    /// True if the agent has a token or key for Git.
     has_token: bool,
     /// True if the agent accepts only signed commits.
     needs_signature: bool,
@@ -62,7 +62,7 @@ impl Fetcher {
             shared,
             cluster: config.cluster.clone(),
             poll: config.poll.as_duration(),
-            has_token: config.repository.token_file.is_some() || config.repository.ssh_key.is_some(),
+            has_token: config.repository.has_credentials(),
             needs_signature: config.repository.signers.is_some(),
             accepted,
             error: None,

@@ -30,9 +30,6 @@ pub(super) struct Reporter {
     uplink: Arc<Uplink>,
     shared: Shared,
     cluster: String,
-    /// When this process started. Leads compare it before `seq`, which begins anew with each process.
-    incarnation: u64,
-
     facts: Facts,
     /// What the state wants to have read.
     pub(super) lookups: watch::Sender<BTreeSet<Lookup>>,
@@ -46,12 +43,11 @@ pub(super) struct Reporter {
 }
 
 impl Reporter {
-    pub(super) fn new(uplink: Arc<Uplink>, shared: Shared, cluster: String, incarnation: u64) -> Self {
+    pub(super) fn new(uplink: Arc<Uplink>, shared: Shared, cluster: String) -> Self {
         Self {
             uplink,
             shared,
             cluster,
-            incarnation,
             facts: Facts::default(),
             lookups: watch::Sender::default(),
             has_replies: false,
@@ -124,7 +120,7 @@ impl Reporter {
         self.uplink.report(report);
     }
 
-    /// Returns the report without its number and its events.
+    /// Returns the report without its numbers and its events.
     fn current(&mut self, accepted: &Mark, commit: &str, problems: &[String]) -> Report {
         let state = self.shared.state();
         if state.is_complete() {
@@ -132,7 +128,7 @@ impl Reporter {
             self.applied = Some(AppliedRelease { generation, epoch, digest, commit: commit.into() });
         }
         Report {
-            incarnation: self.incarnation,
+            incarnation: 0,
             seq: 0,
             nodes: self.facts.nodes(&state),
             node_changes: None,

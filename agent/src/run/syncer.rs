@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::{StreamExt as _, stream};
 use qonnect_agent_core::state::SUSPEND;
 use qonnect_net::retry::Backoff;
 use qonnect_schema::api::EventSeverity;
@@ -21,7 +22,7 @@ use crate::keys;
 use crate::names::Answer;
 use crate::repository::{Fetched, Repository};
 use crate::shared::Shared;
-use crate::sync::pass;
+use crate::sync::{PARALLEL, pass};
 use crate::uplink::{Uplink, replace_if_changed};
 
 pub(super) struct Syncer {
@@ -121,6 +122,15 @@ impl Syncer {
     fn restart(&mut self) {
         self.task.stop();
         self.at = Some(Instant::now());
+    }
+
+    /// Finds the accounts that have written the objects of the inventory, before the first lists need them.
+    pub(super) async fn find_accounts(&self) {
+        let writers = self.shared.state().writers();
+        let find = |(user, namespace): (Arc<str>, String)| async move {
+            self.cluster.find_account(user, &namespace).await
+        };
+        stream::iter(writers).for_each_concurrent(PARALLEL, find).await;
     }
 
     /// Watches the kinds that the release and the inventory have now.

@@ -27,7 +27,7 @@ pub(super) enum Error {
     #[error("no lead answers: {0}")]
     Unreachable(String),
     #[error("the lead refuses ({code}): {message}")]
-    Refused { code: u16, message: String },
+    Refused { code: u16, message: String, successor: Option<u64> },
 }
 
 pub(super) struct Leads {
@@ -146,10 +146,10 @@ impl Leads {
         if status.is_success() {
             return Ok(response);
         }
-        let message = match response.json::<Problem>().await {
-            Ok(problem) => format!("{}: {}", problem.reason, problem.message),
-            Err(_) => status.canonical_reason().unwrap_or("no reason given").into(),
+        let (message, successor) = match response.json::<Problem>().await {
+            Ok(problem) => (format!("{}: {}", problem.reason, problem.message), problem.successor),
+            Err(_) => (status.canonical_reason().unwrap_or("no reason given").into(), None),
         };
-        Err(Error::Refused { code: status.as_u16(), message })
+        Err(Error::Refused { code: status.as_u16(), message, successor })
     }
 }

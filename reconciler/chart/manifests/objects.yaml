@@ -70,8 +70,8 @@ metadata:
 data:
   lead.yaml: |
     data: /var/lib/qonnect
-    listen: 0.0.0.0:7480
-    peerListen: 0.0.0.0:7481
+    listen: '[::]:7480'
+    peerListen: '[::]:7481'
     peerTls:
       authority: /etc/qonnect-secrets/tls/ca.crt
       certificate: /etc/qonnect-secrets/tls/tls.crt
@@ -188,7 +188,7 @@ spec:
         app.kubernetes.io/instance: qonnect
         app.kubernetes.io/component: lead
       annotations:
-        checksum/config: 514d8fb2a1dc62ea88adc2ba71b283f607035cce1f146515a5a080de62776cd3
+        checksum/config: 6d072165ffa2ba9aef96e2e3faff19a00693951946ec3a658a2c6f531030330a
     spec:
       serviceAccountName: qonnect
       automountServiceAccountToken: false
@@ -196,12 +196,13 @@ spec:
       # before-stop.sh uses most of this time if another lead is not ready.
       terminationGracePeriodSeconds: 300
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: lead
           image: "qonnect:local"

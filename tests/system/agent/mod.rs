@@ -14,6 +14,7 @@ mod relay;
 mod sequences;
 mod signatures;
 mod table;
+mod trust;
 mod waiting;
 
 mod lead;

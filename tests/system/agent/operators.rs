@@ -171,7 +171,7 @@ async fn the_owner_of_a_definition_stays_with_the_claims_of_its_kind(world: &mut
     assert_eq!(left[0].reason, "it owns the bound claim pg-1");
 }
 
-fn definition(kind: &str, scope: &str) -> Value {
+pub(super) fn definition(kind: &str, scope: &str) -> Value {
     let schema = json!({"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}});
     let plural = format!("{}s", kind.to_lowercase());
     json!({

@@ -206,6 +206,7 @@ fi
 start_api_server
 lint
 refuse_wrong_values
+HELM=$helm "$here/leads/rendered.sh"
 compare
 check_alerts
 wait_for_api_server

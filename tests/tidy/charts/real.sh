@@ -90,7 +90,6 @@ log_in() {
 }
 
 main() {
-    "$root/tests/tidy/charts/leads/rendered.sh"
     start_git
     make_home
     cd "$work"

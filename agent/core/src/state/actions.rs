@@ -11,6 +11,9 @@ use crate::retained::Leftover;
 /// The reason of a [`ObjectFailure`]: another object holds a resource that this one needs, such as a node port.
 pub const IN_USE: &str = "InUse";
 
+/// The reason if the cluster does not serve this version of the kind.
+pub const NOT_SERVED: &str = "NotServed";
+
 /// One object to apply.
 #[derive(Debug, Clone)]
 pub struct Apply {

@@ -6,7 +6,7 @@ use qonnect_schema::manifest::ObjectId;
 use serde_json::Value;
 
 use super::State;
-use super::actions::{Apply, IN_USE, ObjectFailure};
+use super::actions::{Apply, IN_USE, NOT_SERVED, ObjectFailure};
 use super::suspend::namespace;
 use super::tracked::{Failure, NEVER, Repairs, backoff_ms};
 use crate::conflict::{self, Conflict};
@@ -18,6 +18,8 @@ const REPAIRS_RESET_MS: u64 = 5 * 60_000;
 const NAMESPACE_OF_OTHERS: &str = "NamespaceOfOthers";
 /// Drift is corrected at once this many times. Further corrections are delayed, each twice as long as the one before.
 const REPAIRS_AT_ONCE: u32 = 3;
+/// An API server may refuse a kind this often while it takes up its definition. The delays between the attempts add up to 15 s.
+const NEW_KIND_ATTEMPTS: u32 = 4;
 
 impl State {
     /// Returns the objects to apply now, in phases. The objects of one phase can be applied in parallel.
@@ -241,7 +243,7 @@ impl State {
     }
 
     /// Records that an object could not be applied or deleted. It is tried again after a delay.
-    pub fn failed(&mut self, id: &ObjectId, problem: ObjectFailure, now: u64) {
+    pub fn failed(&mut self, id: &ObjectId, mut problem: ObjectFailure, now: u64) {
         if problem.reason == "NotFound" && !id.namespace.is_empty() {
             // The namespace is missing, and has to be created again.
             self.objects.update(&namespace(&id.namespace), |tracked| {
@@ -250,6 +252,9 @@ impl State {
             });
         }
         let attempts = self.objects.get(id).failure.as_ref().map_or(0, |failure| failure.attempts) + 1;
+        // No pass waits for a definition, because that would delay all other applications.
+        problem.transient |=
+            problem.reason == NOT_SERVED && attempts <= NEW_KIND_ATTEMPTS && self.custom.defines(id);
         if attempts > 1 && problem.reason == IN_USE {
             self.refuse_node_ports(id, &problem.message);
         }

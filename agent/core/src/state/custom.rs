@@ -43,6 +43,11 @@ impl CustomResources {
         self.planned.contains(id)
     }
 
+    /// Returns whether the release has the definition of an object's kind.
+    pub(super) fn defines(&self, id: &ObjectId) -> bool {
+        self.operators.contains_key(&(id.group.clone(), id.kind.clone()))
+    }
+
     /// Returns the components that operate an object.
     pub(super) fn operators(&self, id: &ObjectId) -> impl Iterator<Item = &Owner> {
         let kind = id.is_custom().then(|| (id.group.clone(), id.kind.clone()));

@@ -44,12 +44,13 @@ use crate::health::Rules;
 use crate::inventory::{Inventory, Record};
 use crate::lineage::Lineage;
 use crate::ownership::{REPLICAS, is_by_hand};
+use crate::pod_security::Floor;
 use crate::prune::Limits;
 use crate::retained::AllRetained;
 
 pub use crate::health::PodTroubles;
 pub use crate::ownership::FIELD_MANAGER;
-pub use actions::{Apply, Deleted, Deletion, IN_USE, Notice, ObjectFailure, PendingDeletion};
+pub use actions::{Apply, Deleted, Deletion, IN_USE, NOT_SERVED, Notice, ObjectFailure, PendingDeletion};
 use completion::Completion;
 use dependencies::Dependencies;
 use hooks::Hooks;
@@ -69,6 +70,7 @@ pub struct State {
     limits: Limits,
     allowed: Allowed,
     accounts: Accounts,
+    pod_security: Floor,
     /// The agent has the right to write EndpointSlices.
     routes_elsewhere: bool,
     /// The API version of ServiceExports in this cluster.
@@ -116,6 +118,8 @@ pub struct State {
     lease_held: bool,
     /// Messages about objects that the prune guard keeps.
     kept: Vec<String>,
+    /// The last warning about the pod security of each namespace.
+    pod_security_warnings: BTreeMap<String, String>,
     notices: Vec<Notice>,
 }
 
@@ -132,6 +136,11 @@ impl State {
     /// Writes the objects of each application with its service account.
     pub fn with_accounts(self, accounts: Accounts) -> Self {
         Self { accounts, ..self }
+    }
+
+    /// Warns of namespaces that admit more than the cluster should, or less than their manifests ask for.
+    pub fn with_pod_security(self, pod_security: Floor) -> Self {
+        Self { pod_security, ..self }
     }
 
     /// Lets releases contain EndpointSlices that lead to other clusters.
@@ -153,6 +162,13 @@ impl State {
     /// Returns the user that writes an object; `None` for the agent itself.
     pub fn user(&self, owner: &Owner, id: &ObjectId) -> Option<Arc<str>> {
         self.accounts.user(owner, id, self.release.as_ref())
+    }
+
+    /// Returns the users that have written objects, each with the namespace of the objects.
+    pub fn writers(&self) -> BTreeSet<(Arc<str>, String)> {
+        let owned =
+            self.inventory.owners().flat_map(|(owner, held)| held.objects.keys().map(move |id| (owner, id)));
+        owned.filter_map(|(owner, id)| Some((self.user(owner, id)?, id.namespace.clone()))).collect()
     }
 
     pub fn inventory(&self) -> &Inventory {

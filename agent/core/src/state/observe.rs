@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use qonnect_schema::kinds;
 use qonnect_schema::manifest::{ObjectId, runs_to_completion};
+use qonnect_schema::scope::is_namespace;
 use serde_json::Value;
 
 use super::completion::{is_complete, run_name};
@@ -145,6 +146,9 @@ impl State {
     /// Reads a live object, and compares it with the release.
     fn view(&mut self, id: &ObjectId, object: &Value) -> Live {
         let manifest = self.desired(id).map(|desired| desired.object());
+        if let Some(manifest) = manifest.as_ref().filter(|_| is_namespace(id)) {
+            self.warn_of_pod_security(id, manifest, object);
+        }
         // The entry comes from the release, because others can write the annotations of a live object.
         let entry = manifest.as_ref().and_then(kinds::entry);
         let mut drift =
@@ -174,6 +178,16 @@ impl State {
             operates: operated_groups(object).filter(|_| id.kind == "ClusterRole").map(Into::into).collect(),
             waiting_uid: lookups::waiting_uid(id, object),
         }
+    }
+
+    fn warn_of_pod_security(&mut self, id: &ObjectId, manifest: &Value, live: &Value) {
+        let Some(owner) = self.desired(id).map(|desired| desired.owner.clone()) else { return };
+        let before = self.pod_security_warnings.remove(&id.name);
+        let Some(warning) = self.pod_security.warning(&owner.application, manifest, live) else { return };
+        if before.as_ref() != Some(&warning) {
+            self.notice(true, "PodSecurityDiffers", owner, warning.clone());
+        }
+        self.pod_security_warnings.insert(id.name.clone(), warning);
     }
 
     /// Records the run of a Job or a Pod that has succeeded. Returns true if that was not known.

@@ -16,6 +16,7 @@ mod keys;
 mod order;
 mod ports;
 mod retention;
+mod rights;
 mod scaling;
 
 /// An object of a release.

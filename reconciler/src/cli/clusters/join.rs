@@ -1,8 +1,6 @@
 //! `qonnect join`: installs the agent in the cluster that kubectl is connected to.
 
-use std::io::Write as _;
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};
 use qonnect_net::enrol;
@@ -12,12 +10,13 @@ use qonnect_schema::yaml;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
+use super::installation::{self, AGENT, NAMESPACE, Trust, command, read, template};
 use crate::cli::shared::output;
 
-/// The objects of the agent's chart. `make charts ARGS=--write` generates them.
-const OBJECTS: &str = include_str!("join/objects.yaml");
-pub(super) const NAMESPACE: &str = "qonnect-system";
-const PATIENCE: &str = "--timeout=5m";
+const IDENTITY: &str = "qonnect-identity";
+const REGISTRY: &str = "qonnect-registry";
+/// The annotation by which a new token restarts the agent.
+const TOKEN_CHECKSUM: &str = "checksum/token";
 /// The servers of the cluster itself, which an agent calls without a proxy.
 const INSIDE: &str = ".svc,.cluster.local";
 
@@ -61,6 +60,11 @@ pub(crate) struct Args {
     /// Image of the agent
     #[arg(long, value_name = "IMAGE")]
     image: String,
+    /// Docker configuration (config.json) with a login that may pull the image
+    #[arg(long, value_name = "FILE")]
+    pull_secret_file: Option<PathBuf>,
+    #[command(flatten)]
+    trust: Trust,
     /// Proxy through which the agent reaches the leads and Git, such as http://proxy.example.org:3128
     #[arg(long, value_name = "URL")]
     proxy: Option<String>,
@@ -75,9 +79,8 @@ pub(crate) struct Args {
 pub(crate) fn run(args: Args) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let authority = runtime.block_on(enrol::authority(&args.leads, &args.authority))?;
-    let mut objects = objects(&args, &authority)?;
     if args.dry_run {
-        return output::print(&text(&objects)?);
+        return output::print(&installation::text(&objects(&args, &authority, json!({}))?)?);
     }
     let context = args.context.clone().or_else(current_context);
     let place = context
@@ -102,10 +105,40 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
             args.cluster
         );
     }
-    keep_added_rights(context.as_deref(), &mut objects)?;
+    let context = context.as_deref();
+    let present = installation::present_config(context)?.and_then(|text| yaml::from_str::<Value>(&text).ok());
+    // An agent that has joined before keeps the settings for which no flag exists.
+    let present = present.filter(|config| !config["enrolment"].is_null()).unwrap_or_else(|| json!({}));
+    let mut objects = objects(&args, &authority, present)?;
+    installation::fit(context, &mut objects)?;
+    if has_used(context, &args.token)? {
+        objects.retain(|object| object["metadata"]["name"] != IDENTITY);
+    }
     output::print(&format!("installing the agent of {} in {place}\n", args.cluster))?;
-    install(context.as_deref(), &text(&objects)?)?;
+    installation::install(context, &objects)?;
+    ensure!(
+        !has_token(context)?,
+        "the agent runs, but has got no certificate for the token; `kubectl -n {NAMESPACE} logs deployment/{AGENT}` \
+         says why, and `qonnect cluster add {}` makes a new token",
+        args.cluster
+    );
     output::print(&format!("{0} has joined the fleet; `qonnect get clusters {0}` shows it\n", args.cluster))
+}
+
+/// Returns whether the agent has yet to use a token. It removes that from its Secret when it gets its certificate.
+fn has_token(context: Option<&str>) -> anyhow::Result<bool> {
+    Ok(read(context, "secret", IDENTITY)?.is_none_or(|secret| !secret["data"]["token"].is_null()))
+}
+
+/// Returns whether the same command has succeeded before.
+fn has_used(context: Option<&str>, token: &str) -> anyhow::Result<bool> {
+    let present = read(context, "deployment", AGENT)?.unwrap_or_default();
+    let annotations = &present["spec"]["template"]["metadata"]["annotations"];
+    Ok(annotations[TOKEN_CHECKSUM] == checksum(token) && !has_token(context)?)
+}
+
+fn checksum(token: &str) -> String {
+    hex::encode(Sha256::digest(token))
 }
 
 fn current_context() -> Option<String> {
@@ -126,127 +159,64 @@ fn present_name(context: Option<&str>) -> anyhow::Result<Option<String>> {
     Ok(name.and_then(|name| name.as_str().map(Into::into)))
 }
 
-/// Applies the objects of an agent, and waits until it is Ready.
-pub(super) fn install(context: Option<&str>, objects: &str) -> anyhow::Result<()> {
-    kubectl(context, &["apply", "--server-side", "--force-conflicts", "--filename=-"], Some(objects))?;
-    let rollout = ["--namespace", NAMESPACE, "rollout", "status", "deployment/qonnect-agent", PATIENCE];
-    kubectl(context, &rollout, None).with_context(|| {
-        format!("the agent is not Ready; `kubectl -n {NAMESPACE} logs deployment/qonnect-agent` says why")
-    })
-}
-
-/// Returns the objects of the agent.
-fn objects(args: &Args, authority: &str) -> anyhow::Result<Vec<Value>> {
-    let git_token = args
-        .git_token_file
-        .as_ref()
-        .map(|path| std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display())));
-    let git_token = git_token.transpose()?;
-    let mut repository = json!({"url": args.git, "branch": args.branch});
+/// Returns the objects of the agent. The flags replace their fields of `config`.
+fn objects(args: &Args, authority: &str, mut config: Value) -> anyhow::Result<Vec<Value>> {
+    let text = |path: &Option<PathBuf>| {
+        let read = |path: &PathBuf| {
+            std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))
+        };
+        path.as_ref().map(read).transpose()
+    };
+    let (git_token, registry) = (text(&args.git_token_file)?, text(&args.pull_secret_file)?);
+    if let Some(present) = config["repository"]
+        .as_object_mut()
+        .filter(|present| present.get("url").is_none_or(|url| *url != *args.git))
+    {
+        // The credentials for one repository must not be sent to another.
+        present.retain(|field, _| field == "signers");
+    }
+    config["repository"]["url"] = json!(args.git);
+    config["repository"]["branch"] = json!(args.branch);
     if git_token.is_some() {
-        repository["tokenFile"] = "/etc/qonnect-secrets/git/token".into();
+        config["repository"]["tokenFile"] = "/etc/qonnect-secrets/git/token".into();
     }
-    let mut config = json!({
-        "cluster": args.cluster,
-        "data": "/var/lib/qonnect",
-        "leads": args.leads,
-        "enrolment": {"secretName": "qonnect-identity"},
-        "repository": repository,
-        "probes": "0.0.0.0:7481",
-    });
+    config["cluster"] = json!(args.cluster);
+    config["data"] = "/var/lib/qonnect".into();
+    config["leads"] = json!(args.leads);
+    config["enrolment"] = json!({"secretName": IDENTITY});
+    config["probes"] = "[::]:7481".into();
     if let Some(former) = &args.renamed_from {
-        config["renamedFrom"] = former.as_str().into();
+        config["renamedFrom"] = json!(former);
     }
-    let config = yaml::to_string(&config)?;
-    let metadata = |name: &str| json!({"name": name, "namespace": NAMESPACE});
-    let secret = |name: &str, texts: Value| json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata(name), "stringData": texts});
+    args.trust.change(&mut config)?;
+
+    let secret = |name: &str, kind: &str, texts: Value| {
+        let metadata = json!({"name": name, "namespace": NAMESPACE});
+        json!({"apiVersion": "v1", "kind": "Secret", "type": kind, "metadata": metadata, "stringData": texts})
+    };
     let mut all = vec![
         json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}}),
-        secret("qonnect-identity", json!({"token": args.token, "ca.crt": authority})),
+        secret(IDENTITY, "Opaque", json!({"token": args.token, "ca.crt": authority})),
     ];
-    all.extend(git_token.map(|token| secret("qonnect-git", json!({"token": token.trim()}))));
-    all.extend(installed(&config, &args.image)?);
+    all.extend(git_token.map(|token| secret("qonnect-git", "Opaque", json!({"token": token.trim()}))));
+    all.extend(installation::installed(&yaml::to_string(&config)?, &args.image)?);
+    let template = template(&mut all)?;
+    template["metadata"]["annotations"][TOKEN_CHECKSUM] = checksum(&args.token).into();
     if let Some(proxy) = &args.proxy {
-        for deployment in all.iter_mut().filter(|object| object["kind"] == "Deployment") {
-            let environment = deployment["spec"]["template"]["spec"]["containers"][0]["env"].as_array_mut();
-            let variables = [("HTTPS_PROXY", proxy.as_str()), ("HTTP_PROXY", proxy), ("NO_PROXY", INSIDE)];
-            let variables = variables.map(|(name, value)| json!({"name": name, "value": value}));
-            environment.context("the agent has no environment")?.extend(variables);
-        }
+        let environment = template["spec"]["containers"][0]["env"].as_array_mut();
+        let variables = [("HTTPS_PROXY", proxy.as_str()), ("HTTP_PROXY", proxy), ("NO_PROXY", INSIDE)];
+        let variables = variables.map(|(name, value)| json!({"name": name, "value": value}));
+        environment.context("the agent has no environment")?.extend(variables);
+    }
+    if let Some(registry) = registry {
+        let logins = serde_json::from_str::<Value>(&registry).unwrap_or_default()["auths"].clone();
+        ensure!(
+            logins.as_object().is_some_and(|all| all.values().any(|login| *login != json!({}))),
+            "--pull-secret-file has no login under `auths`; Kubernetes cannot ask a credential helper of Docker for it"
+        );
+        template["spec"]["imagePullSecrets"] = json!([{"name": REGISTRY}]);
+        let texts = json!({".dockerconfigjson": json!({"auths": logins}).to_string()});
+        all.insert(2, secret(REGISTRY, "kubernetes.io/dockerconfigjson", texts));
     }
     Ok(all)
-}
-
-/// Returns the objects that this version installs, with the configuration and the image of an agent.
-pub(super) fn installed(config: &str, image: &str) -> anyhow::Result<Vec<Value>> {
-    let documents = OBJECTS.split("\n---\n").skip(1);
-    documents.map(|document| Ok(adapted(yaml::from_str(document)?, config, image))).collect()
-}
-
-/// Returns objects as one file for kubectl.
-pub(super) fn text(objects: &[Value]) -> anyhow::Result<String> {
-    let texts = objects.iter().map(yaml::to_string).collect::<Result<Vec<_>, _>>()?;
-    Ok(texts.join("---\n"))
-}
-
-/// Fills in what differs between clusters.
-fn adapted(mut object: Value, config: &str, image: &str) -> Value {
-    match object["kind"].as_str() {
-        Some("ConfigMap") => object["data"]["agent.yaml"] = config.into(),
-        Some("Deployment") => {
-            let template = &mut object["spec"]["template"];
-            // The pod starts again when its configuration changes.
-            let checksum = hex::encode(Sha256::digest(config));
-            template["metadata"]["annotations"]["checksum/config"] = checksum.into();
-            template["spec"]["containers"][0]["image"] = image.into();
-            // Without a token for Git there is no such Secret.
-            for volume in template["spec"]["volumes"].as_array_mut().into_iter().flatten() {
-                if volume["secret"]["secretName"] == "qonnect-git" {
-                    volume["secret"]["optional"] = true.into();
-                }
-            }
-        }
-        _ => {}
-    }
-    object
-}
-
-fn kubectl(context: Option<&str>, arguments: &[&str], input: Option<&str>) -> anyhow::Result<()> {
-    let mut command = command(context, arguments);
-    command.stdin(if input.is_some() { Stdio::piped() } else { Stdio::null() });
-    let mut child = command.spawn().context("cannot run kubectl; is it installed?")?;
-    if let (Some(text), Some(mut stdin)) = (input, child.stdin.take()) {
-        stdin.write_all(text.as_bytes()).context("kubectl has ended early")?;
-    }
-    ensure!(child.wait()?.success(), "kubectl has failed");
-    Ok(())
-}
-
-/// Returns a call of kubectl, for a context of the kubeconfig or the current one.
-pub(super) fn command(context: Option<&str>, arguments: &[&str]) -> Command {
-    let mut command = Command::new("kubectl");
-    command.args(context.iter().flat_map(|context| ["--context", context])).args(arguments);
-    command
-}
-
-/// Reads an object of the agent by its name, or a list by a selector. `None`: the cluster has none.
-pub(super) fn read(context: Option<&str>, kind: &str, name: &str) -> anyhow::Result<Option<Value>> {
-    let arguments = ["--namespace", NAMESPACE, "get", kind, name, "--ignore-not-found", "--output", "json"];
-    let output = command(context, &arguments).output().context("cannot run kubectl; is it installed?")?;
-    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr).trim());
-    if output.stdout.is_empty() {
-        return Ok(None);
-    }
-    serde_json::from_slice(&output.stdout).map(Some).context("kubectl has printed no JSON")
-}
-
-/// Keeps the rules that people have added to the role of applications.
-pub(super) fn keep_added_rights(context: Option<&str>, objects: &mut [Value]) -> anyhow::Result<()> {
-    let live = read(context, "clusterrole", "qonnect-application")?.unwrap_or_default();
-    let role = objects.iter_mut().find(|object| object["metadata"]["name"] == "qonnect-application");
-    if let Some(rules) = role.and_then(|role| role["rules"].as_array_mut()) {
-        let added: Vec<Value> = items(&live["rules"]).filter(|rule| !rules.contains(rule)).cloned().collect();
-        rules.extend(added);
-    }
-    Ok(())
 }

@@ -1,9 +1,11 @@
 //! `qonnect upgrade`: brings the agent that `qonnect join` has installed to the version of this program.
 
 use anyhow::{Context as _, bail, ensure};
+use qonnect_schema::manifest::items;
+use qonnect_schema::yaml;
 use serde_json::Value;
 
-use super::join::{self, read};
+use super::installation::{self, AGENT, Trust, read};
 use crate::cli::shared::output;
 
 #[derive(Debug, clap::Args)]
@@ -12,11 +14,16 @@ The agent keeps its configuration, its certificate, and the rights that you have
 applications of the cluster go on running.
 
 Examples:
-  qonnect upgrade --image registry.example.org/qonnect-agent:2")]
+  qonnect upgrade --image registry.example.org/qonnect-agent:2
+
+  # Let an application install definitions, webhooks and other cluster-scoped objects
+  qonnect upgrade --image registry.example.org/qonnect-agent:2 --trust cert-manager")]
 pub(crate) struct Args {
     /// Image of the new agent
     #[arg(long, value_name = "IMAGE")]
     image: String,
+    #[command(flatten)]
+    trust: Trust,
     /// Context of the kubeconfig, if not the current one
     #[arg(long, value_name = "NAME")]
     context: Option<String>,
@@ -27,7 +34,7 @@ pub(crate) struct Args {
 
 pub(crate) fn run(args: Args) -> anyhow::Result<()> {
     let context = args.context.as_deref();
-    let present = read(context, "deployment", "qonnect-agent")?;
+    let present = read(context, "deployment", AGENT)?;
     let Some(present) = present else {
         bail!("this cluster has no agent; `qonnect cluster add` prints the command that installs one");
     };
@@ -35,27 +42,26 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
         present["metadata"]["labels"]["app.kubernetes.io/managed-by"] != "Helm",
         "Helm has installed this agent; use `helm upgrade`"
     );
-    let config = read(context, "configmap", "qonnect-agent")?.context("the agent has no configuration")?;
-    let config = config["data"]["agent.yaml"].as_str().context("the agent has no configuration")?;
-    let mut objects = join::installed(config, &args.image)?;
-    join::keep_added_rights(context, &mut objects)?;
-    for object in objects.iter_mut().filter(|object| object["kind"] == "Deployment") {
-        let environment =
-            |object: &Value| object["spec"]["template"]["spec"]["containers"][0]["env"].as_array().cloned();
-        let mut all = environment(object).unwrap_or_default();
-        // People may have set further variables.
-        for added in environment(&present).unwrap_or_default() {
-            if all.iter().all(|one| one["name"] != added["name"]) {
-                all.push(added);
-            }
+    let mut config = installation::present_config(context)?.context("the agent has no configuration")?;
+    if !args.trust.is_empty() {
+        let mut fields: Value = yaml::from_str(&config)?;
+        args.trust.change(&mut fields)?;
+        config = yaml::to_string(&fields)?;
+    }
+    let mut objects = installation::installed(&config, &args.image)?;
+    installation::fit(context, &mut objects)?;
+    let environment = installation::template(&mut objects)?["spec"]["containers"][0]["env"].as_array_mut();
+    let environment = environment.context("the agent has no environment")?;
+    // People may have set further variables.
+    for added in items(&present["spec"]["template"]["spec"]["containers"][0]["env"]) {
+        if environment.iter().all(|one| one["name"] != added["name"]) {
+            environment.push(added.clone());
         }
-        object["spec"]["template"]["spec"]["containers"][0]["env"] = all.into();
     }
 
-    let objects = join::text(&objects)?;
     if args.dry_run {
-        return output::print(&objects);
+        return output::print(&installation::text(&objects)?);
     }
-    join::install(context, &objects)?;
+    installation::install(context, &objects)?;
     output::print("the new agent is Ready\n")
 }

@@ -6,4 +6,5 @@ config:
   repository: {url: https://git.example.org/fleet.git}
 identity: {type: join, secretName: qonnect-identity}
 git: {secretName: qonnect-git}
+applications: {trusted: [cert-manager]}
 persistence: {enabled: false}

@@ -49,10 +49,12 @@ data:
       secretName: qonnect-identity
     leads:
     - https://leads.example.org:7480
-    probes: 0.0.0.0:7481
+    probes: '[::]:7481'
     repository:
       tokenFile: /etc/qonnect-secrets/git/token
       url: https://git.example.org/fleet.git
+    trusted:
+    - cert-manager
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -102,6 +104,20 @@ rules:
   - update
   - delete
 - apiGroups:
+  - apiextensions.k8s.io
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - metrics.k8s.io
+  resources:
+  - nodes
+  verbs:
+  - list
+- apiGroups:
   - ""
   resources:
   - serviceaccounts
@@ -131,6 +147,14 @@ rules:
   - qonnect
   resources:
   - serviceaccounts
+  verbs:
+  - impersonate
+- apiGroups:
+  - ""
+  resourceNames:
+  - qonnect:trusted
+  resources:
+  - users
   verbs:
   - impersonate
 - apiGroups:
@@ -275,6 +299,89 @@ rules:
   - patch
   - update
   - delete
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - roles
+  - rolebindings
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - ""
+  - events.k8s.io
+  resources:
+  - events
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - coordination.k8s.io
+  resources:
+  - leases
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - gateway.networking.k8s.io
+  resources:
+  - httproutes
+  - grpcroutes
+  - tlsroutes
+  - tcproutes
+  - udproutes
+  - referencegrants
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - cert-manager.io
+  resources:
+  - certificates
+  - issuers
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - monitoring.coreos.com
+  resources:
+  - servicemonitors
+  - podmonitors
+  - prometheusrules
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - bitnami.com
+  resources:
+  - sealedsecrets
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+- apiGroups:
+  - external-secrets.io
+  resources:
+  - externalsecrets
+  - secretstores
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -293,6 +400,19 @@ subjects:
 - kind: ServiceAccount
   name: agent
   namespace: qonnect-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: qonnect-trusted
+  labels:
+    app.kubernetes.io/name: qonnect-agent
+    app.kubernetes.io/instance: qonnect-agent
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/part-of: qonnect
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}
+subjects:
+  - {apiGroup: rbac.authorization.k8s.io, kind: User, name: "qonnect:trusted"}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -372,17 +492,18 @@ spec:
         app.kubernetes.io/instance: qonnect-agent
         app.kubernetes.io/component: agent
       annotations:
-        checksum/config: b37d98c7dd6c4c4c57f218cae1fc12050028bcc14a6236e974e3754163bddc2b
+        checksum/config: 143f0745abd19b8497b70dcbcfcf29ef8a34f97fe8932679152bafe146ba47bc
     spec:
       serviceAccountName: agent
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: agent
           image: "qonnect-agent:local"

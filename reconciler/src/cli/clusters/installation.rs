@@ -1,0 +1,211 @@
+//! The objects of an agent, and how kubectl installs them. `qonnect join` and `qonnect upgrade` share this.
+
+use std::collections::BTreeSet;
+use std::io::Write as _;
+use std::process::{Command, Stdio};
+
+use anyhow::{Context as _, ensure};
+use qonnect_schema::manifest::items;
+use qonnect_schema::validate::is_dns_label;
+use qonnect_schema::yaml;
+use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
+
+/// The objects of the agent's chart. `make charts ARGS=--write` generates them.
+const OBJECTS: &str = include_str!("join/objects.yaml");
+pub(super) const NAMESPACE: &str = "qonnect-system";
+/// The name of the Deployment and of its ConfigMap.
+pub(super) const AGENT: &str = "qonnect-agent";
+/// The ClusterRoleBinding that gives trusted applications their rights.
+const TRUSTED: &str = "qonnect-trusted";
+const PATIENCE: &str = "--timeout=5m";
+
+// A doc comment here would replace the description of the command that uses these flags.
+#[derive(Debug, Default, clap::Args)]
+pub(super) struct Trust {
+    /// Let an application manage this cluster, as cert-manager or an ingress controller does; can be repeated
+    #[arg(long, value_name = "APP", value_delimiter = ',')]
+    trust: Vec<String>,
+    /// Take that back
+    #[arg(long, value_name = "APP", value_delimiter = ',')]
+    distrust: Vec<String>,
+}
+
+impl Trust {
+    pub(super) fn is_empty(&self) -> bool {
+        self.trust.is_empty() && self.distrust.is_empty()
+    }
+
+    /// Changes the list of trusted applications in the configuration of an agent.
+    pub(super) fn change(&self, config: &mut Value) -> anyhow::Result<()> {
+        let config = config.as_object_mut().context("the configuration of the agent has no fields")?;
+        let before = config.remove("trusted").unwrap_or_default();
+        let mut trusted: BTreeSet<&str> = items(&before).filter_map(Value::as_str).collect();
+        for name in &self.distrust {
+            ensure!(
+                trusted.remove(&**name),
+                "`{name}` is not trusted here, so nothing was changed; these are: {trusted:?}"
+            );
+        }
+        for name in &self.trust {
+            ensure!(
+                is_dns_label(name),
+                "`{name}` is no name of an application; `qonnect get apps` lists them"
+            );
+            trusted.insert(name);
+        }
+        // Older agents refuse the field.
+        if !trusted.is_empty() {
+            config.insert("trusted".into(), json!(trusted));
+        }
+        Ok(())
+    }
+}
+
+/// Returns the objects that this version installs, with the configuration and the image of an agent.
+pub(super) fn installed(config: &str, image: &str) -> anyhow::Result<Vec<Value>> {
+    let trusts = items(&yaml::from_str::<Value>(config)?["trusted"]).next().is_some();
+    let documents = OBJECTS.split("\n---\n").skip(1).map(yaml::from_str::<Value>);
+    let all = documents.collect::<Result<Vec<_>, _>>()?.into_iter();
+    let needed = all.filter(|object| trusts || object["metadata"]["name"] != TRUSTED);
+    Ok(needed.map(|object| adapted(object, config, image)).collect())
+}
+
+/// Returns the pod template of the agent.
+pub(super) fn template(objects: &mut [Value]) -> anyhow::Result<&mut Value> {
+    let deployment = objects.iter_mut().find(|object| object["kind"] == "Deployment");
+    Ok(&mut deployment.context("the agent has no Deployment")?["spec"]["template"])
+}
+
+/// Returns the configuration of the agent that a cluster has.
+pub(super) fn present_config(context: Option<&str>) -> anyhow::Result<Option<String>> {
+    Ok(read(context, "configmap", AGENT)?.and_then(|map| map["data"]["agent.yaml"].as_str().map(Into::into)))
+}
+
+/// Keeps what a cluster was granted before, and adapts the objects to its distribution of Kubernetes.
+pub(super) fn fit(context: Option<&str>, objects: &mut [Value]) -> anyhow::Result<()> {
+    keep_added_rights(context, objects)?;
+    let pod = &mut template(objects)?["spec"];
+    let present = read(context, "deployment", AGENT)?.unwrap_or_default();
+    let secrets = &present["spec"]["template"]["spec"]["imagePullSecrets"];
+    if pod["imagePullSecrets"].is_null() && !secrets.is_null() {
+        pod["imagePullSecrets"] = secrets.clone();
+    }
+    let versions =
+        command(context, &["api-versions"]).output().context("cannot run kubectl; is it installed?")?;
+    // OpenShift gives each namespace users of its own, and refuses all others.
+    if String::from_utf8_lossy(&versions.stdout).lines().any(|line| line == "security.openshift.io/v1")
+        && let Some(security) = pod["securityContext"].as_object_mut()
+    {
+        security.retain(|field, _| !matches!(&**field, "runAsUser" | "runAsGroup" | "fsGroup"));
+    }
+    Ok(())
+}
+
+/// Returns objects as one file for kubectl.
+pub(super) fn text(objects: &[Value]) -> anyhow::Result<String> {
+    let texts = objects.iter().map(yaml::to_string).collect::<Result<Vec<_>, _>>()?;
+    Ok(texts.join("---\n"))
+}
+
+/// Fills in what differs between clusters.
+fn adapted(mut object: Value, config: &str, image: &str) -> Value {
+    match object["kind"].as_str() {
+        Some("ConfigMap") => object["data"]["agent.yaml"] = config.into(),
+        Some("Deployment") => {
+            let template = &mut object["spec"]["template"];
+            // The pod starts again when its configuration changes.
+            let checksum = hex::encode(Sha256::digest(config));
+            template["metadata"]["annotations"]["checksum/config"] = checksum.into();
+            template["spec"]["containers"][0]["image"] = image.into();
+            // Without a token for Git there is no such Secret.
+            for volume in template["spec"]["volumes"].as_array_mut().into_iter().flatten() {
+                if volume["secret"]["secretName"] == "qonnect-git" {
+                    volume["secret"]["optional"] = true.into();
+                }
+            }
+        }
+        _ => {}
+    }
+    object
+}
+
+/// Applies the objects of an agent, and waits until it is Ready.
+pub(super) fn install(context: Option<&str>, objects: &[Value]) -> anyhow::Result<()> {
+    kubectl(
+        context,
+        &["apply", "--server-side", "--force-conflicts", "--filename=-"],
+        Some(&text(objects)?),
+    )?;
+    if objects.iter().all(|object| object["metadata"]["name"] != TRUSTED) {
+        kubectl(context, &["delete", "clusterrolebinding", TRUSTED, "--ignore-not-found"], None)?;
+    }
+    let rollout = ["--namespace", NAMESPACE, "rollout", "status", "deployment/qonnect-agent", PATIENCE];
+    kubectl(context, &rollout, None).with_context(|| {
+        format!("the agent is not Ready; `kubectl -n {NAMESPACE} logs deployment/qonnect-agent` says why")
+    })
+}
+
+fn kubectl(context: Option<&str>, arguments: &[&str], input: Option<&str>) -> anyhow::Result<()> {
+    let mut command = command(context, arguments);
+    command.stdin(if input.is_some() { Stdio::piped() } else { Stdio::null() });
+    let mut child = command.spawn().context("cannot run kubectl; is it installed?")?;
+    if let (Some(text), Some(mut stdin)) = (input, child.stdin.take()) {
+        stdin.write_all(text.as_bytes()).context("kubectl has ended early")?;
+    }
+    ensure!(child.wait()?.success(), "kubectl has failed");
+    Ok(())
+}
+
+/// Returns a call of kubectl, for a context of the kubeconfig or the current one.
+pub(super) fn command(context: Option<&str>, arguments: &[&str]) -> Command {
+    let mut command = Command::new("kubectl");
+    command.args(context.iter().flat_map(|context| ["--context", context])).args(arguments);
+    command
+}
+
+/// Reads an object of the agent by its name, or a list by a selector. `None`: the cluster has none.
+pub(super) fn read(context: Option<&str>, kind: &str, name: &str) -> anyhow::Result<Option<Value>> {
+    let arguments = ["--namespace", NAMESPACE, "get", kind, name, "--ignore-not-found", "--output", "json"];
+    let output = command(context, &arguments).output().context("cannot run kubectl; is it installed?")?;
+    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr).trim());
+    if output.stdout.is_empty() {
+        return Ok(None);
+    }
+    serde_json::from_slice(&output.stdout).map(Some).context("kubectl has printed no JSON")
+}
+
+/// Keeps the rules that people have added to the role of applications.
+fn keep_added_rights(context: Option<&str>, objects: &mut [Value]) -> anyhow::Result<()> {
+    let live = read(context, "clusterrole", "qonnect-application")?.unwrap_or_default();
+    let role = objects.iter_mut().find(|object| object["metadata"]["name"] == "qonnect-application");
+    if let Some(rules) = role.and_then(|role| role["rules"].as_array_mut()) {
+        let added: Vec<Value> = items(&live["rules"]).filter(|rule| !rules.contains(rule)).cloned().collect();
+        rules.extend(added);
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn trust_stays_until_it_is_taken_back() {
+        let mut config = json!({"cluster": "home"});
+        let mut change = |trust: &[&str], distrust: &[&str]| {
+            let names = |names: &[&str]| names.iter().map(ToString::to_string).collect();
+            let mut changed = config.clone();
+            Trust { trust: names(trust), distrust: names(distrust) }.change(&mut changed)?;
+            config = changed;
+            let objects = installed(&config.to_string(), "agent:1")?;
+            let is_bound = objects.iter().any(|object| object["roleRef"]["name"] == "cluster-admin");
+            anyhow::Ok((config.get("trusted").cloned(), is_bound))
+        };
+        assert_eq!(change(&[], &[]).unwrap(), (None, false));
+        assert_eq!(change(&["dns"], &[]).unwrap(), (Some(json!(["dns"])), true));
+        assert_eq!(change(&["cni"], &[]).unwrap(), (Some(json!(["cni", "dns"])), true));
+        assert!(change(&["*"], &[]).is_err() && change(&[], &["dsn"]).is_err());
+        assert_eq!(change(&[], &["cni", "dns"]).unwrap(), (None, false));
+    }
+}
