@@ -155,30 +155,6 @@ async fn merging_the_pull_request_of_a_batch_approves_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pull_request_that_meets_all_rules_is_merged_only_into_a_protected_branch() {
-    for (name, is_protected) in [("clean", true), ("unprotected", false)] {
-        let site = Site::with(name, 1, |leads, github| {
-            github.require_nothing(is_protected);
-            leads.checkout.edit(
-                "fleet.yaml",
-                "spec:\n",
-                "spec:\n  approval: {request: {autoMerge: squash}}\n",
-            );
-        })
-        .await;
-        if is_protected {
-            site.office.published(FIRST).await;
-        } else {
-            let first = site.asked(FIRST, "").await;
-            revise(&site.office.leads, 1);
-            let second = site.asked("1", first["head"]["sha"].as_str().unwrap()).await;
-            assert_eq!(number(&second), number(&first), "it still waits for a person");
-        }
-        site.end();
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_pull_request_is_updated_and_closing_it_refuses_the_change() {
     let site = Site::open("closed", 1).await;
     let first = site.asked(FIRST, "").await;

@@ -133,13 +133,6 @@ impl GitHub {
         self.hub().site.rename(name);
     }
 
-    /// Lets pull requests meet all rules from the start, so that automatic merging is refused.
-    pub fn require_nothing(&self, is_protected: bool) {
-        let mut hub = self.hub();
-        hub.site.is_clean = true;
-        hub.site.is_protected = is_protected;
-    }
-
     pub fn calls(&self) -> Vec<Call> {
         self.hub().calls.clone()
     }

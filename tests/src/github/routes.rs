@@ -23,9 +23,6 @@ pub(super) struct Site {
     pub(super) pulls: Vec<Value>,
     statuses: BTreeMap<String, Vec<Value>>,
     checks: Checks,
-    /// True if new pull requests meet all rules of their base branch.
-    pub(super) is_clean: bool,
-    pub(super) is_protected: bool,
 }
 
 impl Site {
@@ -33,17 +30,7 @@ impl Site {
         let name = "octo/fleet".to_owned();
         let (pulls, statuses) = (Vec::new(), BTreeMap::new());
         let (repository, url, earlier) = (repository.to_owned(), String::new(), Vec::new());
-        Self {
-            repository,
-            url,
-            name,
-            earlier,
-            pulls,
-            statuses,
-            checks: Checks::default(),
-            is_clean: false,
-            is_protected: true,
-        }
+        Self { repository, url, name, earlier, pulls, statuses, checks: Checks::default() }
     }
 
     pub(super) fn rename(&mut self, name: &str) {
@@ -71,11 +58,6 @@ impl Site {
         let body = asked.body.clone().unwrap_or_default();
         match (method, operation) {
             ("GET", "/repos/{owner}/{repo}") => self.describe(),
-            ("GET", "/repos/{owner}/{repo}/branches/{branch}") => {
-                let mut branch = example("branch-get");
-                branch["protected"] = json!(self.is_protected);
-                Answer::new(200, branch)
-            }
             ("GET", "/repos/{owner}/{repo}/pulls") => self.list(asked),
             ("POST", "/repos/{owner}/{repo}/pulls") => self.create(&body),
             ("PATCH", "/repos/{owner}/{repo}/pulls/{pull_number}") => self.edit(number(), &body),
@@ -255,27 +237,21 @@ impl Site {
         newest.into_values().collect()
     }
 
-    /// Enables automatic merging, which only GraphQL can do, or merges at once.
+    /// Enables automatic merging, which only GraphQL can do.
     pub(super) fn query(&mut self, body: &Value) -> Answer {
         let id = body.pointer("/variables/pull").cloned().unwrap_or_default();
         let method =
             body.pointer("/variables/method").and_then(Value::as_str).unwrap_or_default().to_lowercase();
         let pull = self.pulls.iter_mut().find(|pull| pull["node_id"] == id);
-        let asks = |mutation: &str| body["query"].as_str().is_some_and(|query| query.contains(mutation));
-        let refused = |why: &str| Answer::new(200, json!({"errors": [{"message": why}]}));
-        match pull {
-            Some(pull) if asks("mergePullRequest") && pull["head"]["sha"] == body["variables"]["head"] => {
-                let number = pull["number"].as_u64().unwrap_or_default();
-                self.merge(number, &method);
-                Answer::new(200, json!({"data": {"mergePullRequest": {"clientMutationId": null}}}))
-            }
-            Some(_) if self.is_clean => refused("Pull request Pull request is in clean status"),
-            Some(pull) if asks("enablePullRequestAutoMerge") => {
+        match pull.filter(|_| {
+            body["query"].as_str().is_some_and(|query| query.contains("enablePullRequestAutoMerge"))
+        }) {
+            Some(pull) => {
                 let user = pull["user"].clone();
                 pull["auto_merge"] = json!({"enabled_by": user, "merge_method": method, "commit_title": "t", "commit_message": "m"});
                 Answer::new(200, json!({"data": {"enablePullRequestAutoMerge": {"clientMutationId": null}}}))
             }
-            _ => refused("it does not resolve to a node"),
+            None => Answer::new(200, json!({"errors": [{"message": "it does not resolve to a node"}]})),
         }
     }
 

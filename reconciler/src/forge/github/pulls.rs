@@ -35,9 +35,7 @@ impl Session {
         let pulls = self.pulls(base, &wanted.branches).await?;
         let open = pulls.iter().find(|pull| pull.state == "open");
         match (&wanted.request, open) {
-            (PullRequestState::Open(request), Some(open)) => {
-                self.update(base, request, &wanted.branches, open, report).await
-            }
+            (PullRequestState::Open(request), Some(open)) => self.update(base, request, open, report).await,
             (PullRequestState::Open(request), None) => {
                 let closed = pulls.iter().find(|pull| pull.head.sha == request.commit);
                 match closed {
@@ -86,7 +84,7 @@ impl Session {
         let pull: Pull = self.client.call(Method::Post, &format!("{base}/pulls"), Some(body)).await?;
         tracing::info!(number = pull.number, url = pull.html_url, "a pull request was opened");
         self.known.request = Some((pull.number, request.clone(), Instant::now()));
-        self.furnish(base, request, branches, &pull, report).await
+        self.furnish(base, request, &pull, report).await
     }
 
     /// Updates title and body when the proposal has changed. Until then, edits by people stay.
@@ -94,11 +92,10 @@ impl Session {
         &mut self,
         base: &str,
         request: &PullRequest,
-        branches: &Branches,
         open: &Pull,
         report: &mut RoundReport,
     ) -> Result<(), Error> {
-        self.furnish(base, request, branches, open, report).await?;
+        self.furnish(base, request, open, report).await?;
         let written = self.known.request.as_ref().filter(|(number, ..)| *number == open.number);
         let up_to_date = match written {
             // The same commit with new numbers in its text: this can wait.
@@ -134,7 +131,6 @@ impl Session {
         &mut self,
         base: &str,
         request: &PullRequest,
-        branches: &Branches,
         pull: &Pull,
         report: &mut RoundReport,
     ) -> Result<(), Error> {
@@ -145,7 +141,7 @@ impl Session {
         for result in [
             self.add_labels(base, request, pull).await,
             self.request_reviews(base, request, pull).await,
-            self.enable_auto_merge((base, &branches.review), request, pull).await,
+            self.enable_auto_merge(request, pull).await,
         ] {
             match result {
                 Ok(()) => {}
@@ -200,12 +196,7 @@ impl Session {
     }
 
     /// Lets GitHub merge the pull request as soon as all its rules are met.
-    async fn enable_auto_merge(
-        &mut self,
-        (base, review): (&str, &str),
-        request: &PullRequest,
-        pull: &Pull,
-    ) -> Result<(), Error> {
+    async fn enable_auto_merge(&mut self, request: &PullRequest, pull: &Pull) -> Result<(), Error> {
         let Some(merge) = request.settings.auto_merge.filter(|_| pull.auto_merge.is_none()) else {
             return Ok(());
         };
@@ -216,24 +207,7 @@ impl Session {
         };
         let query = "mutation($pull: ID!, $method: PullRequestMergeMethod!) { \
             enablePullRequestAutoMerge(input: {pullRequestId: $pull, mergeMethod: $method}) { clientMutationId } }";
-        let enabled = self.client.graphql(query, json!({"pull": pull.node_id, "method": method})).await;
-        // GitHub refuses to wait for rules that are met already.
-        let is_clean = matches!(&enabled, Err(Error::Refused { why, .. }) if why.contains("clean status"));
-        // It says the same of a branch without rules. A merge there would approve every proposal unseen.
-        if !is_clean || !self.is_protected(base, review).await? {
-            return enabled;
-        }
-        let query = "mutation($pull: ID!, $method: PullRequestMergeMethod!, $head: GitObjectID!) { \
-            mergePullRequest(input: {pullRequestId: $pull, mergeMethod: $method, expectedHeadOid: $head}) { clientMutationId } }";
-        self.client
-            .graphql(query, json!({"pull": pull.node_id, "method": method, "head": pull.head.sha}))
-            .await
-    }
-
-    async fn is_protected(&mut self, base: &str, branch: &str) -> Result<bool, Error> {
-        let branch: String = url::form_urlencoded::byte_serialize(branch.as_bytes()).collect();
-        let branch: Value = self.client.get(&format!("{base}/branches/{branch}")).await?;
-        Ok(branch["protected"] == true)
+        self.client.graphql(query, json!({"pull": pull.node_id, "method": method})).await
     }
 }
 
