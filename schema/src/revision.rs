@@ -59,6 +59,10 @@ impl Revision {
     /// Returns the version of an application in an older revision, restricted to the clusters that its tenant has in this one.
     pub fn carry_over(&self, application: &str, older: &Self) -> Option<Arc<ApplicationSource>> {
         let mut source = older.applications.get(application)?.clone();
+        // A tenant that was deleted, maybe by mistake, sets nothing free.
+        if self.tenant(application).is_none() {
+            return Some(source);
+        }
         let [old, new] = [older, self].map(|revision| {
             revision
                 .tenant(application)

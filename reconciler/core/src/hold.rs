@@ -120,10 +120,14 @@ impl Effective {
         knowledge: &Knowledge,
     ) -> Self {
         let before = Revision { applications: older.clone(), ..base.revision.clone() };
+        // An application stays held if its older commit cannot be read any more.
+        let record = knowledge.revisions.iter().rev().find(|record| record.commit == base.revision.commit);
+        let held: BTreeSet<&String> =
+            older.keys().chain(record.iter().flat_map(|record| &record.held)).collect();
         // All other applications that are placed were accepted as they are in `base`, and keep what they have there.
         let frozen = knowledge.placements.keys().filter(|name| !older.contains_key(*name)).cloned().collect();
         let before = Self { revision: Arc::new(before), frozen };
-        for name in older.keys() {
+        for name in held {
             base.revision.applications.remove(name);
             base.conflicting.remove(name);
             base.faulty.insert(name.clone());

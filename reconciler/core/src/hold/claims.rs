@@ -61,8 +61,13 @@ impl Claims<'_> {
         self.before?.revision.applications.get(name).cloned()
     }
 
-    /// Returns whether an application runs in a version that is not known. It is taken to have what it claims.
-    pub(super) fn runs_unread(&self, name: &str) -> bool {
+    /// Returns whether an application runs, and is taken to have what it claims: its version is not known, but it was not held.
+    pub(super) fn has_its_claims(&self, name: &str) -> bool {
+        self.runs_unread(name) && self.before.is_none_or(|before| !before.revision.held.contains(name))
+    }
+
+    /// Returns whether an application runs in a version that is not known.
+    fn runs_unread(&self, name: &str) -> bool {
         self.knowledge.placements.contains_key(name)
             && self.before.is_none_or(|before| before.frozen.contains(name))
     }
@@ -137,7 +142,8 @@ impl Claims<'_> {
         // By namespace: the applications that were there and stay, and those that come.
         let mut users: BTreeMap<String, (Vec<String>, Vec<String>)> = BTreeMap::new();
         for (name, source) in &candidate.revision.applications {
-            let was_there = self.runs_unread(name)
+            let was_there = self.has_its_claims(name)
+                || (self.runs_unread(name) && name == source.namespace())
                 || self.source(name).is_some_and(|old| old.namespace() == source.namespace());
             let (residents, newcomers) = users.entry(source.namespace().to_owned()).or_default();
             let list = if was_there { residents } else { newcomers };

@@ -31,7 +31,7 @@ impl Claims<'_> {
                 let old = old.as_deref().map(count);
                 let new = revision.applications.get(name).filter(|_| !waiting.contains(name));
                 if let Some(wants) = new.map(|source| count(source)).or(old) {
-                    let runs = old.or(self.runs_unread(name).then_some(wants));
+                    let runs = old.or(self.has_its_claims(name).then_some(wants));
                     demands.push(Demand { application: name, runs, wants });
                 }
             }
@@ -54,7 +54,8 @@ impl Claims<'_> {
             let name = finding.application.as_deref().unwrap_or_default();
             let Some(new) = candidate.revision.applications.get(name) else { continue };
             let old = self.source(name);
-            if self.runs_unread(name) || old.is_some_and(|old| hosts::of(new).is_subset(&hosts::of(&old))) {
+            if self.has_its_claims(name) || old.is_some_and(|old| hosts::of(new).is_subset(&hosts::of(&old)))
+            {
                 finding.severity = Severity::Warning;
             }
         }

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::*;
+use crate::knowledge::{Change, Command};
 
 fn with(name: &str, commit: &str, object: Value) -> Arc<ApplicationSource> {
     let mut source = ApplicationSource::clone(&source(name, commit, &["web"]));
@@ -73,6 +74,19 @@ fn what_runs_above_its_quota_goes_on_with_a_warning_but_cannot_grow() {
 }
 
 #[test]
+fn a_held_version_stays_held_when_the_one_that_runs_cannot_be_read_any_more() {
+    let (before, mut knowledge) = (first(&two_pods(of("r1", &[&pods("z", "r1", 2)]))), placed("z", "fog"));
+    let grown = |commit| two_pods(of(commit, &[&pods("z", commit, 3)]));
+    let record = Box::new(judge(&grown("r2"), Some(&before), &knowledge).record);
+    let change = Change::Revision { record, good: None, waits: false, consents: Vec::new() };
+    knowledge.apply(1, &Command::new("1".into(), Timestamp::UNIX_EPOCH, change));
+
+    let restored = Effective::restored(grown("r2"), BTreeMap::new(), &knowledge);
+    assert!(restored.frozen.contains("z"));
+    assert_eq!(judge(&grown("r3"), Some(&restored), &knowledge).record.held, ["z"]);
+}
+
+#[test]
 fn a_held_application_keeps_its_namespace() {
     let before = first(&of("r1", &[&bringing("bank", "r1", None, "web")]));
     let mut second = of("r2", &[&bringing("evil", "r2", Some("bank"), "evil")]);
@@ -131,4 +145,7 @@ fn a_held_application_follows_the_cluster_selector_of_its_tenant() {
         assert_eq!(selector.match_expressions.len(), 1);
         assert_eq!(selector.match_expressions[0].values, [site]);
     }
+    let without_tenant = Candidate { faulty: BTreeSet::from(["a".to_owned()]), ..candidate("r4", &[]) };
+    let after = judge(&without_tenant, Some(&before), &Knowledge::default()).effective.unwrap();
+    assert_eq!(after.revision.applications["a"], before.revision.applications["a"]);
 }
