@@ -48,7 +48,7 @@ pub struct FleetSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proxy_image: Option<String>,
     /// The size of the proxies for `connectivity: tls`. With this field, even as `{}`, plans reserve room for the proxies beside each component.
-    /// Without it, each proxy is one pod without limits of CPU and memory. Adding it restarts the proxies.
+    /// Without it, each proxy is one pod. Adding it restarts the proxies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proxies: Option<Proxies>,
     pub references: References,
@@ -131,9 +131,12 @@ pub struct Proxies {
     /// The pods of each proxy. A relay always has one. Default: 2.
     #[schemars(range(min = 1, max = 100))]
     pub replicas: u32,
-    /// How many connections one pod forwards at once for each port. The memory limit of the pod grows with it. Default: 10000.
+    /// How many connections one pod forwards at once for each port. Default: 10000.
     #[schemars(range(min = 1, max = 1_000_000))]
     pub max_connections: u32,
+    /// Whether the pods have limits of CPU and memory, which a ResourceQuota may require. That of memory grows with `maxConnections`.
+    /// Default: `false`.
+    pub limits: bool,
     /// Whether the pods run as user 65532. With `false` they run as the user that OpenShift assigns, or else as that of the image, which must
     /// not be root. Default: `true`.
     pub fixed_user: bool,
@@ -143,7 +146,7 @@ pub struct Proxies {
 
 impl Default for Proxies {
     fn default() -> Self {
-        Self { replicas: 2, max_connections: 10_000, fixed_user: true, ipv6: true }
+        Self { replicas: 2, max_connections: 10_000, limits: false, fixed_user: true, ipv6: true }
     }
 }
 

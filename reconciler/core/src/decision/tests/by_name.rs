@@ -406,8 +406,8 @@ fn proxies_resolve_both_families_at_once_and_keep_many_connections_alive() {
 #[test]
 fn the_memory_limit_of_a_proxy_follows_its_connections_and_plans_count_only_its_requests() {
     let resources = |size| of_proxies(size, "deployment", "/spec/template/spec/containers/0/resources");
-    assert!(resources(None).iter().all(|one| one["limits"].is_null()));
-    let size = Some(Proxies { max_connections: 8000, ..Proxies::default() });
+    assert!(resources(Some(Proxies::default())).iter().all(|one| one["limits"].is_null()));
+    let size = Some(Proxies { max_connections: 8000, limits: true, ..Proxies::default() });
     assert_eq!(resources(size).map(|one| one["limits"]["memory"].clone()), ["2128Mi", "1128Mi", "3128Mi"]);
     let counted = |one: serde_json::Value| {
         qonnect_schema::scheduling::requests(&json!({"containers": [{"resources": one}]}))

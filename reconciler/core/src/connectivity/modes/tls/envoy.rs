@@ -93,7 +93,7 @@ impl Envoy<'_> {
             listener["listener_filters"] =
                 json!([{"name": "envoy.filters.listener.tls_inspector", "typed_config": inspector}]);
         }
-        if self.size.is_some() {
+        if self.size.is_some_and(|size| size.limits) {
             listener["per_connection_buffer_limit_bytes"] = BUFFER_BYTES.into();
         }
         self.listeners.push(listener);
@@ -119,7 +119,7 @@ impl Envoy<'_> {
         if let Some(server) = server {
             cluster["transport_socket"] = transport("UpstreamTlsContext", ("sni", server.into()));
         }
-        if self.size.is_some() {
+        if self.size.is_some_and(|size| size.limits) {
             cluster["per_connection_buffer_limit_bytes"] = BUFFER_BYTES.into();
         }
         self.clusters.push(cluster);

@@ -268,8 +268,8 @@ impl Proxy<'_> {
         if site.fleet.proxies.unwrap_or_default().fixed_user {
             pod["securityContext"]["runAsUser"] = USER.into();
         }
-        // Without `proxies` there are no limits: the LimitRange or the quota of a namespace might refuse them.
-        if let Some(size) = site.fleet.proxies {
+        // Only on request, because the LimitRange or the quota of a namespace might refuse them.
+        if let Some(size) = site.fleet.proxies.filter(|size| size.limits) {
             pod["containers"][0]["resources"]["limits"] = self.limits(size);
         }
         if self.listeners.iter().any(|listener| listener.port < UNPRIVILEGED) {
