@@ -20,6 +20,8 @@ use crate::{ComponentRef, Epoch, Release, layout, yaml};
 
 /// The highest number of files in a cluster's folder: far more than leads render, and few enough for a small machine.
 pub const FILES_MAX: usize = 20_000;
+/// The most objects that one application may have on one cluster.
+pub const OBJECTS_OF_ONE_MAX: usize = FILES_MAX / 4;
 /// The largest file in bytes. A file holds one object, and etcd accepts 1.5 MiB.
 pub const FILE_BYTES_MAX: u64 = 2 << 20;
 /// The largest total size of a cluster's folder in bytes.

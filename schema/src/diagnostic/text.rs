@@ -57,8 +57,8 @@ fn is_in_secret(source: &str, place: Place) -> bool {
         at += line.len();
     }
     let document = &source[from..to];
-    // A stray `---` leaves a part of a Secret without its kind.
-    has_secret(if document.contains("kind") { document } else { source })
+    // A stray `---` leaves a part of a Secret without its kind, or with that of a kubeconfig in it.
+    has_secret(if document.contains("kind") && document.contains("metadata") { document } else { source })
 }
 
 fn has_secret(text: &str) -> bool {

@@ -9,13 +9,11 @@ use super::manifests::Manifests;
 use super::objects::Object;
 use super::sources::{below, is_yaml};
 use super::{components, document, kubernetes, tenants};
+use crate::folder::OBJECTS_OF_ONE_MAX;
 use crate::json_schema::Kind;
 use crate::manifest::Manifest;
 use crate::tree::{BYTES_MAX, DEPTH_MAX, Entry, FILES_MAX, Tree};
 use crate::{Application, layout};
-
-/// The most objects that leads publish of one application for one cluster.
-const OBJECTS_MAX: usize = crate::folder::FILES_MAX / 4;
 
 /// An application whose document could be read, even if there are findings.
 #[derive(Debug)]
@@ -81,11 +79,11 @@ fn count_objects(
     // Each cluster also gets the namespace and the shared objects.
     let common = 1 + by_component.get(layout::SHARED).map_or(0, Vec::len);
     let all = common + counts.iter().sum::<usize>();
-    if all > OBJECTS_MAX {
+    if all > OBJECTS_OF_ONE_MAX {
         let message = format!(
-            "the application has {all} objects with its namespace, and may have {OBJECTS_MAX} on one cluster"
+            "the application has {all} objects with its namespace, and may have {OBJECTS_OF_ONE_MAX} on one cluster"
         );
-        let finding = match counts.iter().any(|count| common + count > OBJECTS_MAX) {
+        let finding = match counts.iter().any(|count| common + count > OBJECTS_OF_ONE_MAX) {
             true => findings.error(origin, "too-many-objects", "/metadata/name", message),
             false => findings.warning(origin, "too-many-objects", "/metadata/name", message),
         };

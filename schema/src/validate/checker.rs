@@ -6,7 +6,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 
 use super::application::{self, Read};
-use super::findings::{FINDINGS_MAX, Findings};
+use super::findings::Findings;
 use super::fleet::{self, Declared};
 use super::sources::{Sources, below};
 use super::{claims, quotas};
@@ -77,19 +77,12 @@ impl Checker {
         self.applications = applications;
         let read = |(name, known): (&String, &Known)| Some((name.clone(), known.read.clone()?));
         let applications: BTreeMap<String, Arc<Read>> = self.applications.iter().filter_map(read).collect();
-        let faulty = |findings: &Findings| -> BTreeSet<String> {
-            findings.errors().filter_map(|error| error.application.clone()).collect()
-        };
-        let own: Vec<(String, bool)> = findings
-            .errors()
-            .filter_map(|error| Some((error.application.clone()?, error.code == WIDE_HOST)))
-            .collect();
+        let own = findings.errors().filter(|error| error.code != WIDE_HOST);
+        let mut wrong: BTreeSet<String> = own.filter_map(|error| error.application.clone()).collect();
         quotas::check(&applications, &fleet, &mut findings);
-        let mut wrong = claims::check(&applications, &mut findings);
-        // Leads judge a wide host by its finding, so that must not be among those that are cut off.
-        let all_kept = findings.errors().count() <= FINDINGS_MAX;
-        wrong.extend(own.into_iter().filter(|(_, is_wide)| !(*is_wide && all_kept)).map(|(name, _)| name));
-        let faulty = faulty(&findings);
+        wrong.extend(claims::check(&applications, &mut findings));
+        let faulty: BTreeSet<String> =
+            findings.errors().filter_map(|error| error.application.clone()).collect();
         let refused = findings.errors().any(|error| error.application.is_none());
         let (good, bad): (BTreeMap<_, _>, BTreeMap<_, _>) =
             applications.into_iter().partition(|(name, _)| !faulty.contains(name));

@@ -1,14 +1,15 @@
 //! Collects findings, and determines their positions once all are known.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::diagnostic::{Diagnostic, Place, Severity};
+use crate::revision::hosts::WIDE_HOST;
 use crate::tree::Tree;
 use crate::yaml::{self, Dialect, Fault, Limits, Node, Part, Range};
 
 /// The highest number of findings that are stored for a revision. Users fix the first ones first.
-pub(super) const FINDINGS_MAX: usize = 1_000;
+const FINDINGS_MAX: usize = 1_000;
 
 /// The document that a finding is about.
 #[derive(Debug, Clone, Copy)]
@@ -241,7 +242,12 @@ fn shorten(diagnostics: Vec<Diagnostic>) -> Vec<Diagnostic> {
     let errors = diagnostics.iter().filter(|found| found.severity == Severity::Error).count();
     let mut warnings_left = FINDINGS_MAX.saturating_sub(errors);
     let mut errors_left = FINDINGS_MAX;
+    let mut with_wide_host = BTreeSet::new();
     let keep = |found: &Diagnostic| {
+        // Leads judge a wide host by its finding, however many errors other applications have.
+        if found.code == WIDE_HOST && with_wide_host.insert(found.application.clone()) {
+            return true;
+        }
         let left = if found.severity == Severity::Error { &mut errors_left } else { &mut warnings_left };
         let some_left = *left > 0;
         *left = left.saturating_sub(1);

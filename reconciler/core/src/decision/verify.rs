@@ -9,6 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use qonnect_schema::folder::OBJECTS_OF_ONE_MAX;
 use qonnect_schema::{folder, layout};
 
 use super::deployed::under;
@@ -27,8 +28,6 @@ pub(super) struct Verified {
     pub(super) limits: Limits,
 }
 
-/// The most objects that an application may have on one cluster: a quarter of what an agent accepts.
-const OBJECTS_OF_ONE_MAX: usize = folder::FILES_MAX / 4;
 /// The most bytes that an application may have on all clusters together. Every push of it writes them into the deploy branch.
 const BYTES_OF_ONE_MAX: u64 = 128 << 20;
 

@@ -15,6 +15,7 @@ fn no_value_of_a_secret_is_in_a_finding_or_its_excerpt() {
         secret("stringData:\n  password: a${component.hunter2.host}"),
         secret("data:\n  password: hunter2"),
         secret("data:\n---\npassword: hunter2"),
+        secret("stringData:\n  config: |\n---\nkind: Config\ntoken: hunter2: x"),
         "{apiVersion: v1, kind: Secret, metadata: {name: x}, data: {password: aGk=hunter2}}\n".into(),
         "data:\n  password: hunter2: x\nkind: Secret\n".into(),
     ] {
