@@ -5,6 +5,7 @@
 use qonnect_schema::api::{EventSeverity, Report, ReportedEvent};
 use qonnect_schema::documents::details::Details;
 use qonnect_schema::features::{Feature, Features};
+use qonnect_schema::layout::is_for_all;
 
 use crate::knowledge::{Change, Knowledge};
 
@@ -55,8 +56,7 @@ impl Knowledge {
             let is_here = self.placements.get(application).is_some_and(|placement| {
                 let all = &placement.spec.components;
                 // The objects that components share have no placement of their own.
-                let placed =
-                    all.iter().filter(|(name, _)| *name == component || !all.contains_key(component));
+                let placed = all.iter().filter(|(name, _)| *name == component || is_for_all(component));
                 let mut copies = placed.flat_map(|(_, placed)| {
                     placed.cluster.iter().chain(placed.moving.iter().map(|moving| &moving.from))
                 });
