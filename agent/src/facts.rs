@@ -124,6 +124,7 @@ impl<T: PartialEq> Objects<T> {
                 self.listed = Some(BTreeMap::new());
                 false
             }
+            WatchEvent::ListSkips { .. } => false,
             WatchEvent::ListEnds { .. } => self.list_ends(),
             WatchEvent::Denied { message, .. } => self.denied.replace(message.clone()) != Some(message),
         }

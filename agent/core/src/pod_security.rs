@@ -12,6 +12,7 @@ use serde::Deserialize as _;
 use serde_json::Value;
 
 use crate::account::how_to_trust;
+use crate::conflict::is_forced;
 use crate::ownership::applies_label;
 
 #[derive(Debug, Clone, Default)]
@@ -34,8 +35,11 @@ impl Floor {
         let floor = self.level?;
         let lowest = live.map_or(floor, |live| enforced(live).min(floor));
         match label(manifest) {
-            // An apply without the label would remove it, unless a person has set it.
-            Value::Null => live.is_none_or(|live| applies_label(live, POD_SECURITY)).then_some(lowest),
+            // An apply without the label would remove it, unless a person has set it and the manifest does not take that over.
+            Value::Null => {
+                let is_ours = |live| applies_label(live, POD_SECURITY) || is_forced(manifest);
+                live.is_none_or(is_ours).then_some(lowest)
+            }
             _ => (named(manifest)? < lowest && !self.trusted.contains(application)).then_some(lowest),
         }
     }
@@ -110,6 +114,13 @@ mod tests {
             let found = floor().level_for(application, &namespace(asked, ""), live.as_ref());
             assert_eq!(found, level, "{application} asks for {asked:?} in {live:?}");
         }
+    }
+
+    #[test]
+    fn a_manifest_that_takes_over_a_namespace_does_not_remove_its_label() {
+        let forced = json!({"metadata": {"annotations": {"qonnect.io/force": "enabled"}}});
+        let live = namespace(Some(Restricted), "kubectl");
+        assert_eq!(floor().level_for("shop", &forced, Some(&live)), Some(Baseline));
     }
 
     #[test]

@@ -55,15 +55,6 @@ impl Accounts {
     pub(super) fn forget_namespace(&self, namespace: &str) {
         self.lock().retain(|grant| grant.namespace != namespace);
     }
-
-    /// Makes the account again before its next use, because the API server has refused it. Returns whether the agent has made it before.
-    pub(super) fn forget(&self, user: &Option<Arc<str>>) -> bool {
-        let Some(user) = user else { return false };
-        let mut granted = self.lock();
-        let before = granted.len();
-        granted.retain(|grant| grant.user != *user);
-        granted.len() < before
-    }
 }
 
 /// Returns the namespace and the name of a service account.

@@ -10,12 +10,13 @@ use qonnect_agent_core::immutable;
 use qonnect_agent_core::ownership::{self, Resolution};
 use qonnect_agent_core::spelling::spelled_out;
 use qonnect_agent_core::state::{Apply, FIELD_MANAGER};
-use qonnect_schema::folder;
+use qonnect_schema::folder::{self, Desired};
 use qonnect_schema::layout::{SHARED_NAMESPACE, label};
 use qonnect_schema::manifest::ObjectId;
 use qonnect_schema::scope::is_namespace;
 use serde_json::{Map, Value, json};
 
+use super::accounts::is_at_home;
 use super::client::{Cluster, within};
 use super::failure::{FORBIDDEN, IMMUTABLE, NOT_FOUND, ObjectFailure, conflicts, failure, transient};
 use super::kinds::ServedKind;
@@ -60,6 +61,7 @@ impl Cluster {
             labelled = self.labelled(apply, live.as_ref());
         }
         let apply = labelled.as_ref().unwrap_or(apply);
+        self.spare_accounts(&apply.user, &desired.id)?;
         self.ensure_account(&apply.user, &desired.id).await?;
         let outcome = match self.patch(&served, apply).await {
             Err(failure)
@@ -76,10 +78,10 @@ impl Cluster {
                 return Err(failure);
             }
             // Somebody has deleted the account or its role, for example with the whole namespace.
-            Err(failure)
-                if failure.reason == FORBIDDEN && served.namespaced && self.accounts.forget(&apply.user) =>
-            {
-                self.ensure_account(&apply.user, &desired.id).await?;
+            Err(failure) if failure.reason == FORBIDDEN && served.namespaced => {
+                if !self.repair_account(&apply.user, &desired.id.namespace).await? {
+                    return Err(failure);
+                }
                 tokio::time::sleep(NEW_ROLE).await;
                 let (object, left) = self.patch(&served, apply).await?;
                 Outcome::Applied(object, left)
@@ -211,12 +213,17 @@ impl Cluster {
     }
 }
 
-/// Adds how to trust an application, if RBAC has refused its account.
+/// Adds how to give an application more rights, if RBAC has refused its account.
 fn with_advice(mut failure: ObjectFailure, apply: &Apply) -> ObjectFailure {
     let is_rbac = [" cannot ", "attempting to grant"].iter().any(|words| failure.message.contains(words));
     if failure.reason == FORBIDDEN && is_rbac && apply.user.as_deref().is_some_and(|user| user != TRUSTED) {
-        let advice = how_to_trust(&apply.desired.owner.application);
-        failure.message = format!("{}. If the application manages the cluster, {advice}", failure.message);
+        let Desired { id, owner, .. } = &apply.desired;
+        let advice = match is_at_home(&apply.user, id) {
+            true => "The ClusterRole `qonnect-application` says what applications may do in their namespaces"
+                .into(),
+            false => format!("If the application manages the cluster, {}", how_to_trust(&owner.application)),
+        };
+        failure.message = format!("{}. {advice}", failure.message);
     }
     failure
 }

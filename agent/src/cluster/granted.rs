@@ -19,7 +19,7 @@ use serde_json::json;
 use super::accounts::{Accounts, Grant, parts};
 use super::client::{Cluster, within};
 use super::error::Error;
-use super::failure::{ObjectFailure, failure};
+use super::failure::{ObjectFailure, failure, lasting};
 use crate::config::Config;
 
 /// Gives an account its role in a namespace.
@@ -62,13 +62,45 @@ impl Cluster {
         user: &Option<Arc<str>>,
         id: &ObjectId,
     ) -> Result<(), ObjectFailure> {
-        let Some(Binding { role, home, account, grant, name }) = self.binding(user, &id.namespace) else {
+        let Some(binding) = self.binding(user, &id.namespace) else {
             self.note_trusted(user, &id.namespace);
             return Ok(());
         };
-        if self.accounts.granted().contains(&grant) {
-            return Ok(());
+        if self.accounts.granted().contains(&binding.grant) {
+            Ok(())
+        } else {
+            self.make_account(binding).await
         }
+    }
+
+    /// Makes an account and its binding again, because the API server has refused it. Returns whether the agent has made them.
+    pub(super) async fn repair_account(
+        &self,
+        user: &Option<Arc<str>>,
+        namespace: &str,
+    ) -> Result<bool, ObjectFailure> {
+        let Some(binding) = self.binding(user, namespace) else { return Ok(false) };
+        self.make_account(binding).await.map(|()| true)
+    }
+
+    /// Fails for a manifest that would replace the binding of an account.
+    pub(super) fn spare_accounts(&self, user: &Option<Arc<str>>, id: &ObjectId) -> Result<(), ObjectFailure> {
+        let Some(Binding { account, .. }) = self.binding(user, &id.namespace) else { return Ok(()) };
+        let is_reserved =
+            id.name.strip_prefix(account).is_some_and(|rest| rest.is_empty() || rest.starts_with("-of-"));
+        match id.kind == "RoleBinding" && is_reserved {
+            true => Err(lasting(
+                "Invalid",
+                "the agent gives accounts their role under this name; choose another one",
+            )),
+            false => Ok(()),
+        }
+    }
+
+    async fn make_account(
+        &self,
+        Binding { role, home, account, grant, name }: Binding<'_>,
+    ) -> Result<(), ObjectFailure> {
         let metadata = |name: &str, namespace: &str| json!({"name": name, "namespace": namespace, "annotations": {MADE_BY_AGENT: "true"}});
         let service_account =
             json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata(account, home)});

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kube::api::ListParams;
-use kube::core::{DynamicObject, ObjectList, Request, Resource};
+use kube::core::{ApiResource, DynamicObject, ObjectList, Request, Resource};
 use qonnect_net::retry::Backoff;
 use qonnect_schema::layout::label;
 use serde::de::DeserializeOwned;
@@ -53,7 +53,7 @@ impl Cluster {
         }
     }
 
-    /// Returns the objects in all namespaces of applications, and the end of the list if none is missing.
+    /// Returns the objects in all namespaces of applications, and the end of their list.
     async fn list_in_namespaces(
         &self,
         served: &ServedKind,
@@ -62,7 +62,7 @@ impl Cluster {
     ) -> Vec<WatchEvent> {
         // One account is enough for each namespace.
         let users: BTreeMap<_, _> = grants.into_iter().map(|grant| (grant.namespace, grant.user)).collect();
-        let (mut found, mut is_complete) = (Vec::new(), true);
+        let mut found = Vec::new();
         for (namespace, user) in users.iter().filter(|(namespace, _)| !namespace.is_empty()) {
             match self.list_as::<ObjectList<DynamicObject>>(served, namespace, Some(user), params).await {
                 Ok(list) => found.extend(list.items.iter().map(|object| changed(served, object))),
@@ -70,13 +70,16 @@ impl Cluster {
                     self.accounts.forget_namespace(namespace)
                 }
                 Err(error) => {
-                    let error = failure::message(&error);
-                    warn!(kind = served.resource.kind, namespace, error, "not listed, will retry");
-                    is_complete = false;
+                    if matches!(&error, kube::Error::Api(status) if status.code == 403) {
+                        self.repair_account(&Some(user.clone()), namespace).await.ok();
+                    }
+                    let ApiResource { api_version, kind, .. } = served.resource.clone();
+                    warn!(kind, namespace, error = failure::message(&error), "not listed, will retry");
+                    found.push(WatchEvent::ListSkips { api_version, kind, namespace: namespace.clone() });
                 }
             }
         }
-        found.extend(is_complete.then(|| list_ends(served)));
+        found.push(list_ends(served));
         found
     }
 
@@ -109,6 +112,7 @@ impl Cluster {
                 }
             }
         }
+        let message = format!("{message}; trust their application, at least until it has been removed");
         vec![WatchEvent::Denied { kind, message }]
     }
 

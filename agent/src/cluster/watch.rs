@@ -49,6 +49,12 @@ pub(crate) enum WatchEvent {
         api_version: String,
         kind: String,
     },
+    /// The list lacks the objects of a namespace that cannot be read.
+    ListSkips {
+        api_version: String,
+        kind: String,
+        namespace: String,
+    },
     ListEnds {
         api_version: String,
         kind: String,
@@ -67,7 +73,10 @@ impl WatchEvent {
     pub(crate) fn kind(&self) -> &str {
         match self {
             Self::Changed(id, _) | Self::Deleted(id, _) => &id.kind,
-            Self::ListBegins { kind, .. } | Self::ListEnds { kind, .. } | Self::Denied { kind, .. } => kind,
+            Self::ListBegins { kind, .. }
+            | Self::ListSkips { kind, .. }
+            | Self::ListEnds { kind, .. }
+            | Self::Denied { kind, .. } => kind,
         }
     }
 }

@@ -188,6 +188,7 @@ fn observe_dependent(state: &mut State, event: &WatchEvent) -> bool {
         WatchEvent::Changed(id, object) => return state.observe_dependent(id, Some(object)),
         WatchEvent::Deleted(id, _) => return state.observe_dependent(id, None),
         WatchEvent::ListBegins { kind, .. } => state.dependents_begin(kind),
+        WatchEvent::ListSkips { .. } => return false,
         WatchEvent::ListEnds { kind, .. } => state.dependents_end(kind, true),
         WatchEvent::Denied { kind, .. } => state.dependents_end(kind, false),
     }

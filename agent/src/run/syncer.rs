@@ -107,6 +107,10 @@ impl Syncer {
         self.commit = fetched.commit;
         self.error = None;
         self.backoff.succeeded();
+        if self.shared.state().release().is_none() {
+            // What the watches have shown so far was compared with no manifest.
+            self.watches.restart();
+        }
         self.needs_lease = {
             let mut state = self.shared.state();
             state.adopt(fetched.release);

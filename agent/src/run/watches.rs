@@ -63,6 +63,13 @@ impl Watches {
         }
     }
 
+    /// Lists all watched kinds again.
+    pub(super) fn restart(&mut self) {
+        let running = std::mem::take(&mut self.running);
+        running.values().for_each(AbortHandle::abort);
+        self.follow(running.into_keys().collect());
+    }
+
     /// From now on, [`Self::are_listed`] is false until each watched kind was listed once.
     pub(super) fn wait_for_lists(&mut self) {
         self.unlisted = self.running.keys().map(|(_, kind)| kind.clone()).collect();
@@ -93,6 +100,10 @@ impl Watches {
                 WatchEvent::Deleted(id, object) => state.observe_deletion(&id, &object),
                 WatchEvent::ListBegins { api_version, kind } => {
                     state.list_begins(&api_version, &kind);
+                    false
+                }
+                WatchEvent::ListSkips { api_version, kind, namespace } => {
+                    state.list_skips(&api_version, &kind, &namespace);
                     false
                 }
                 WatchEvent::ListEnds { api_version, kind } => {

@@ -25,8 +25,9 @@ async fn an_application_manages_the_cluster_only_once_its_owner_trusts_it() {
 
     check_names_missing_rights_before_the_first_apply(&mut world);
     world.start_agent();
-    refused_definitions_delay_no_neighbour(&mut world).await;
+    refused_definitions_stall_only_their_component(&mut world).await;
     roles_work_by_default_also_after_a_restart(&mut world).await;
+    a_manifest_cannot_replace_the_binding_of_its_account(&mut world).await;
     a_manifest_raises_the_pod_security_but_cannot_lower_it(&mut world).await;
     a_trusted_operator_runs_beside_an_application_that_uses_it(&mut world).await;
 }
@@ -60,7 +61,7 @@ fn check_names_missing_rights_before_the_first_apply(world: &mut World) {
     );
 }
 
-async fn refused_definitions_delay_no_neighbour(world: &mut World) {
+async fn refused_definitions_stall_only_their_component(world: &mut World) {
     world.component("web", Health::Ready, "").await;
     let status = world.component("controller", Health::Stalled, "Forbidden").await;
     assert!(status.message.contains("--trust operator"), "{}", status.message);
@@ -83,6 +84,19 @@ async fn roles_work_by_default_also_after_a_restart(world: &mut World) {
     world.event("DriftCorrected", "Role.rbac.authorization.k8s.io shop/election: /rules").await;
     let events = world.lead.events();
     assert!(events.iter().all(|event| !event.message.contains("it was deleted")), "{events:#?}");
+}
+
+async fn a_manifest_cannot_replace_the_binding_of_its_account(world: &mut World) {
+    let binding = json!({
+        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding", "metadata": {"name": "qonnect"},
+        "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "qonnect-application"},
+    });
+    world.publish(&with_operator(vec![config_map("web", "1"), binding]));
+    world.component("web", Health::Stalled, "Invalid").await;
+
+    world.publish(&with_operator(vec![config_map("web", "1")]));
+    world.component("web", Health::Ready, "").await;
+    assert!(world.get("RoleBinding.v1.rbac.authorization.k8s.io", "qonnect").await.is_some());
 }
 
 /// Publishes a release in which the manifest of each namespace has this level.
@@ -126,6 +140,8 @@ async fn a_trusted_operator_runs_beside_an_application_that_uses_it(world: &mut 
     let bindings: Api<ClusterRoleBinding> = Api::all(world.client.clone());
     bindings.create(&PostParams::default(), &yaml::from_str(binding).unwrap()).await.unwrap();
     world.configure(|config| config["trusted"] = json!(["operator"]));
+    // A new pod has an empty folder, and sees the namespaces before it has their manifests.
+    std::fs::remove_dir_all(world.path("data")).unwrap();
     world.start_agent();
     // The namespace follows the trust without a push.
     world.until("the level is lowered", async || level_of(world, "operator").await == "privileged").await;

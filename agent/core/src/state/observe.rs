@@ -109,6 +109,13 @@ impl State {
         self.lists.begin(api_version, kind, self.observations);
     }
 
+    /// Records that a list says nothing about a namespace, so that the objects there stay as they were last seen.
+    pub fn list_skips(&mut self, api_version: &str, kind: &str, namespace: &str) {
+        for (id, _) in self.objects.iter().filter(|(id, _)| id.kind == kind && id.namespace == namespace) {
+            self.lists.add(api_version, id);
+        }
+    }
+
     /// Records that a list of a kind is complete. Returns true if objects have disappeared.
     pub fn list_ends(&mut self, api_version: &str, kind: &str) -> bool {
         let Some(listed) = self.lists.end(api_version, kind) else { return false };

@@ -41,3 +41,16 @@ fn a_namespace_below_the_floor_causes_one_warning_after_a_restart() {
     assert_eq!(reasons, ["PodSecurityDiffers"]);
     assert!(!state.has_to_apply(0), "what runs goes on");
 }
+
+#[test]
+fn a_namespace_that_cannot_be_listed_keeps_only_its_own_objects() {
+    let map = |namespace| {
+        let metadata = json!({"name": namespace, "namespace": namespace});
+        wanted("web", json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}))
+    };
+    let mut state = installed(vec![map("closed"), map("open")]);
+    state.list_begins("v1", "ConfigMap");
+    state.list_skips("v1", "ConfigMap", "closed");
+    state.list_ends("v1", "ConfigMap");
+    assert_eq!(apply_all(&mut state, 2, 0), ["open"]);
+}
