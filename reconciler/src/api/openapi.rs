@@ -219,7 +219,7 @@ fn identify(shared: &Shared, access: &Access, request: &Request) -> Result<Princ
         && shared.knowledge().is_revoked(&identity.to_string(), *issued)
     {
         return Err(refused(format!(
-            "the certificate of `{identity}` is revoked; `qonnect certs` makes a new one"
+            "the certificate of `{identity}` is revoked; `qonnect cluster add`, `qonnect invite` or `qonnect certs` leads to a new one"
         )));
     }
     let named = certificate.and_then(|certificate| certificate.identity.clone());

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use qonnect_schema::manifest::items;
 use qonnect_schema::validate::is_dns_label;
 use qonnect_schema::yaml;
@@ -41,12 +41,10 @@ impl Trust {
         let config = config.as_object_mut().context("the configuration of the agent has no fields")?;
         let before = config.remove("trusted").unwrap_or_default();
         let mut trusted: BTreeSet<&str> = items(&before).filter_map(Value::as_str).collect();
-        for name in &self.distrust {
-            ensure!(
-                trusted.remove(&**name),
-                "`{name}` is not trusted here, so nothing was changed; these are: {trusted:?}"
-            );
+        if let Some(name) = self.distrust.iter().find(|name| !trusted.contains(name.as_str())) {
+            bail!("`{name}` is not trusted here, so nothing was changed; these are: {}", json!(trusted));
         }
+        trusted.retain(|name| self.distrust.iter().all(|other| other != name));
         for name in &self.trust {
             ensure!(
                 is_dns_label(name),
@@ -90,6 +88,13 @@ pub(super) fn fit(context: Option<&str>, objects: &mut [Value]) -> anyhow::Resul
     let secrets = &present["spec"]["template"]["spec"]["imagePullSecrets"];
     if pod["imagePullSecrets"].is_null() && !secrets.is_null() {
         pod["imagePullSecrets"] = secrets.clone();
+    }
+    let environment = pod["containers"][0]["env"].as_array_mut().context("the agent has no environment")?;
+    // People may have set further variables, such as those for a proxy.
+    for added in items(&present["spec"]["template"]["spec"]["containers"][0]["env"]) {
+        if environment.iter().all(|one| one["name"] != added["name"]) {
+            environment.push(added.clone());
+        }
     }
     let versions =
         command(context, &["api-versions"]).output().context("cannot run kubectl; is it installed?")?;

@@ -209,14 +209,45 @@ fn objects(args: &Args, authority: &str, mut config: Value) -> anyhow::Result<Ve
         environment.context("the agent has no environment")?.extend(variables);
     }
     if let Some(registry) = registry {
-        let logins = serde_json::from_str::<Value>(&registry).unwrap_or_default()["auths"].clone();
-        ensure!(
-            logins.as_object().is_some_and(|all| all.values().any(|login| *login != json!({}))),
-            "--pull-secret-file has no login under `auths`; Kubernetes cannot ask a credential helper of Docker for it"
-        );
+        let logins = logins_for(&args.image, &registry)?;
         template["spec"]["imagePullSecrets"] = json!([{"name": REGISTRY}]);
         let texts = json!({".dockerconfigjson": json!({"auths": logins}).to_string()});
         all.insert(2, secret(REGISTRY, "kubernetes.io/dockerconfigjson", texts));
     }
     Ok(all)
+}
+
+/// Returns the logins of a Docker configuration for the registry of an image. Those for other registries stay on this machine.
+fn logins_for(image: &str, config: &str) -> anyhow::Result<Value> {
+    // The error of the parser could show a password.
+    let config: Value = serde_json::from_str(config).ok().context("--pull-secret-file is no JSON")?;
+    let host = image.split_once('/').map(|(first, _)| first);
+    let registry =
+        host.filter(|host| host.contains(['.', ':']) || *host == "localhost").unwrap_or("docker.io");
+    let is_usable = |name: &str, login: &Value| {
+        let host = name.trim_start_matches("https://").trim_start_matches("http://").split('/').next();
+        host.is_some_and(|host| host.trim_start_matches("index.") == registry) && *login != json!({})
+    };
+    let mut logins = config["auths"].as_object().cloned().unwrap_or_default();
+    logins.retain(|name, login| is_usable(name, login));
+    ensure!(
+        !logins.is_empty(),
+        "--pull-secret-file has no login for {registry} under `auths`; Kubernetes cannot ask a credential helper of Docker"
+    );
+    Ok(logins.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_login_for_the_image_enters_the_cluster() {
+        let login = json!({"auth": "eDp5"});
+        let all = json!({"auths": {"a.example.org": login, "b.example.org": {}, "https://index.docker.io/v1/": login}});
+        let found = |image| logins_for(image, &all.to_string()).ok();
+        assert_eq!(found("a.example.org/agent:1"), Some(json!({"a.example.org": login})));
+        assert_eq!(found("team/agent:1"), Some(json!({"https://index.docker.io/v1/": login})));
+        assert_eq!(found("b.example.org/agent:1"), None);
+    }
 }

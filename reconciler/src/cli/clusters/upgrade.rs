@@ -1,7 +1,6 @@
 //! `qonnect upgrade`: brings the agent that `qonnect join` has installed to the version of this program.
 
 use anyhow::{Context as _, bail, ensure};
-use qonnect_schema::manifest::items;
 use qonnect_schema::yaml;
 use serde_json::Value;
 
@@ -50,18 +49,13 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
     }
     let mut objects = installation::installed(&config, &args.image)?;
     installation::fit(context, &mut objects)?;
-    let environment = installation::template(&mut objects)?["spec"]["containers"][0]["env"].as_array_mut();
-    let environment = environment.context("the agent has no environment")?;
-    // People may have set further variables.
-    for added in items(&present["spec"]["template"]["spec"]["containers"][0]["env"]) {
-        if environment.iter().all(|one| one["name"] != added["name"]) {
-            environment.push(added.clone());
-        }
-    }
 
     if args.dry_run {
         return output::print(&installation::text(&objects)?);
     }
     installation::install(context, &objects)?;
-    output::print("the new agent is Ready\n")
+    let trusted = &yaml::from_str::<Value>(&config)?["trusted"];
+    let trusted =
+        if trusted.is_null() { String::new() } else { format!("it trusts the applications {trusted}\n") };
+    output::print(&format!("the new agent is Ready\n{trusted}"))
 }
