@@ -68,8 +68,9 @@ soak-crash: ### 200,000 crashes of a lead during a write
 soak-fencing: ### all states of the fence and of leads that lose their disks, with more faults
 	QONNECT_FENCING=all $(SOAK) --lib --test properties -- fencing lost_disk
 
-soak-mutations: ### a search for bad plans, with 4,000 mutations of planning problems
+soak-mutations: ### a search for bad plans, with 4,000 mutations of planning problems and new cases for all properties
 	QONNECT_BAD_CASES=4000 $(SOAK) --test planning -- no_mutation --nocapture
+	for seed in $$(seq 100); do PROPTEST_RNG_SEED=$$seed $(SOAK) --test properties -- --skip fencing || exit; done
 
 soak-simulation: ### 10,000 simulations with faults
 	QONNECT_SIMULATION_SEEDS=10000 $(SOAK) --test simulation -- --skip seasons

@@ -84,15 +84,15 @@ impl Change {
     }
 }
 
-/// Returns the value of a plan, from a planner that must place each component as the plan does.
-fn value_of(world: &World, plan: &Plan) -> i64 {
+/// Returns the worth of a plan, from a planner that may place each component only as the plan does.
+fn worth_of(world: &World, plan: &Plan) -> (usize, i64) {
     let mut pinned = world.revision.clone();
     for (name, source) in &mut pinned.applications {
         let places = plan.applications[name].components.iter();
         let pin = places.filter_map(|(component, placed)| Some((component.clone(), placed.cluster.clone()?)));
         Arc::make_mut(source).application.spec.pin = pin.collect();
     }
-    Planner::new(&pinned, &world.snapshot).worth().1
+    Planner::new(&pinned, &world.snapshot).worth()
 }
 
 proptest! {
@@ -130,8 +130,9 @@ proptest! {
         let worth = planner.worth();
         prop_assert!(worth <= Planner::new(&world.revision, &world.snapshot).worth());
         prop_assert!(!planner.review(&world.revision, &world.snapshot), "a second review finds a better plan");
-        if let (0, value) = worth {
-            prop_assert_eq!(value, value_of(&world, &planner.plan()), "the value of the planner is not that of its plan");
+        // If what runs has become dearer than the application's limit allows, a new planner adds nothing that the old one has placed before.
+        if let ((0, value), (0, of_plan)) = (worth, worth_of(&world, &planner.plan())) {
+            prop_assert_eq!(value, of_plan, "the value of the planner is not that of its plan");
         }
     }
 
