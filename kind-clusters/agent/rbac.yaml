@@ -33,6 +33,16 @@ rules:
   - apiGroups: [metrics.k8s.io]
     resources: [nodes]
     verbs: [list]
+  # What the cluster offers to components. IngressClasses belong to networking.k8s.io, above.
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get, list, watch]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [gatewayclasses]
+    verbs: [get, list, watch]
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [get, list, watch]
   # The accounts of applications, and the only role that the agent can give to them.
   - apiGroups: [""]
     resources: [serviceaccounts]
