@@ -112,6 +112,7 @@ impl Spec {
                 );
             }
             self.failures += 1;
+            events.send(Event::SpecMissing(self.branch.clone()));
             return Ok(());
         };
         // Only the history tells which consents to removals are new. A first revision needs none, nor does one that has counted.

@@ -31,6 +31,8 @@ pub enum Event {
     SpecRead(Epoch),
     /// The spec branch could not be read several times in a row, with this error.
     SpecUnreadable(String),
+    /// The repository answers, and has no spec branch of this name. The next candidate ends that.
+    SpecMissing(String),
     /// Answers [`Effect::Restore`]. `None`: the commits could not be read.
     Restored(Option<Effective>),
     /// Answers [`Effect::ReadApproved`]. `None`: the commits could not be read.

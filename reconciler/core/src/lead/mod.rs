@@ -33,6 +33,7 @@ mod intents;
 mod judging;
 mod leadership;
 mod messages;
+mod missing_branch;
 pub(crate) mod planning;
 mod proposal_review;
 #[cfg(test)]
@@ -60,6 +61,8 @@ pub struct Lead {
     candidate: Option<Box<Candidate>>,
     /// True if the spec branch was read under this leadership, so that `candidate` is not older than what was published.
     spec_read: bool,
+    /// The name of the spec branch, if the last fetch has not found it.
+    missing: Option<String>,
     /// True if `candidate` has its final verdict under this leadership.
     judged: bool,
     /// The newest epoch of this leadership. `None` while this lead follows.
@@ -106,11 +109,20 @@ impl Lead {
             Event::Candidate(candidate) => {
                 self.candidate = Some(candidate);
                 self.judged = false;
+                if self.missing.take().is_some() {
+                    self.tell_of_branch();
+                }
                 self.judge();
             }
             Event::SpecRead(epoch) => {
                 self.spec_read |= self.first_epoch == Some(epoch);
+                self.tell_of_branch();
                 self.judge();
+            }
+            Event::SpecMissing(branch) => {
+                if self.missing.replace(branch).is_none() {
+                    self.tell_of_branch();
+                }
             }
             Event::SpecUnreadable(why) if self.leadership.is_some() => {
                 let message =
@@ -141,6 +153,7 @@ impl Lead {
                     let good = good.clone();
                     self.restore(good);
                 }
+                self.tell_of_branch();
                 self.approved.poll(&mut self.effects);
                 if let Some(Leadership { fence, proposal_review, .. }) = &mut self.leadership {
                     fence.poll(&self.knowledge, &mut self.effects);
@@ -200,7 +213,7 @@ impl Lead {
         (self.epoch, self.first_epoch) = (Some(epoch), Some(epoch));
         self.leadership = Some(Leadership::new(epoch, self.forge));
         // The verdict of an earlier leadership may never have reached the Knowledge Base.
-        (self.judged, self.spec_read) = (false, false);
+        (self.judged, self.spec_read, self.missing) = (false, false, None);
         self.effects.push(Effect::ReadSpec(epoch));
         let good = self.knowledge.good.as_deref();
         if self.good.as_ref() != good {
@@ -241,6 +254,10 @@ impl Lead {
     }
 
     fn learn(&mut self, knowledge: Arc<Knowledge>) {
+        if knowledge.now < self.knowledge.now {
+            // The clock was set back, so the timer for the next decision is wrong.
+            self.request_decision();
+        }
         self.knowledge = knowledge;
         self.follow_era();
         if let Some(leadership) = &mut self.leadership {

@@ -1,5 +1,5 @@
 // What waits for a person, each with the command that helps.
-import { brakes, decisions, leads, revisions } from './fleet.js';
+import { brakes, decisions, events, leads, revisions } from './fleet.js';
 import { command, count, names, short } from './format.js';
 import { clusters, moment, placements } from './moment.js';
 import { link } from './route.js';
@@ -179,6 +179,17 @@ function needsOfClusters() {
 
 /** @returns {Need[]} */
 function needsOfPushes() {
+  const branch = events.value.filter((event) => event.reason.startsWith('SpecBranch')).at(-1);
+  if (branch?.reason === 'SpecBranchMissing')
+    return [
+      {
+        key: 'branch',
+        state: 'stalled',
+        title: 'The spec branch does not exist',
+        detail: branch.message,
+        command: 'qonnect events',
+      },
+    ];
   const newest = revisions.value.reduce(
     (/** @type {Revision | null} */ last, item) => (last && last.seen > item.seen ? last : item),
     null,

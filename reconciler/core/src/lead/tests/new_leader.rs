@@ -121,3 +121,23 @@ fn a_decision_is_published_even_if_its_refusal_is_recorded_late() {
     assert_eq!(scene.pushes[2..], ["place bank: web -> fog"]);
     assert!(scene.knowledge.placements.contains_key("bank"));
 }
+
+#[test]
+fn a_missing_spec_branch_is_told_once_and_removes_nothing() {
+    let mut scene = Scene::running();
+    let pushes = scene.pushes.clone();
+    for event in [Event::SpecMissing("main".into()), Event::SpecMissing("main".into()), Event::Poll] {
+        scene.on(event);
+        scene.settle();
+    }
+    let told: Vec<_> = scene.messages("SpecBranchMissing").collect();
+    assert!(told.len() == 1 && told[0].contains("`main`"), "{told:?}");
+    assert_eq!(scene.pushes, pushes);
+
+    // The next leader finds the branch.
+    scene.on(Event::Deposed);
+    scene.on(Event::Candidate(candidate("r1", &["shop"])));
+    scene.lead_at(TWO);
+    scene.settle();
+    assert_eq!(scene.messages("SpecBranchFound").count(), 1);
+}
