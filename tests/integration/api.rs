@@ -18,6 +18,7 @@ use qonnect_tests::idle_lead::{Lead, open, report};
 use qonnect_tests::wait::wait_for;
 use reqwest::Method;
 
+mod certificates;
 mod description;
 mod reports;
 mod updates;

@@ -5,7 +5,9 @@ use std::process::Command;
 use std::time::Duration;
 
 use qonnect::api::client::{Client, Options};
+use qonnect::consensus::{self, Consensus};
 use qonnect::lead::{Config, Lead, start};
+use qonnect_core::knowledge::Change;
 use qonnect_schema::api::{Event, PlacementView, RevisionRecord, Verdict};
 use qonnect_tests::folder;
 use qonnect_tests::git::{Checkout, GitHost};
@@ -108,8 +110,10 @@ async fn lead(data: &std::path::Path, url: &str) -> (Lead, Client) {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_push_is_validated_and_its_placement_is_committed() {
     let mut scene = Scene::new().await;
+    scene.heard("SpecBranchMissing").await;
     scene.checkout.copy("example-repo");
     let commit = scene.checkout.push("Bookinfo");
+    scene.heard("SpecBranchFound").await;
     let record = scene.published(&commit).await;
     assert_eq!((record.verdict, record.findings), (Verdict::Accepted, vec![]));
     assert_eq!(record.published, scene.checkout.tip(DEPLOY));
@@ -126,6 +130,30 @@ async fn a_push_is_validated_and_its_placement_is_committed() {
     for trailer in ["Qonnect-Epoch: ", &format!("Qonnect-Revision: {commit}\n"), "Qonnect-Intent: "] {
         assert!(message.contains(trailer), "{message}");
     }
+    scene.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_clock_that_was_ahead_leaves_no_date_in_later_commits() {
+    let mut scene = Scene::new().await;
+    scene.stop().await;
+    let log = Consensus::start(consensus::Config { data: scene.data.clone(), node: 1 }).await.unwrap();
+    log.leadership().wait_for(Option::is_some).await.map(drop).unwrap();
+    let mut command = log.command(Change::ReleaseBrake);
+    command.now += jiff::SignedDuration::from_hours(48);
+    let wrong = command.now;
+    log.propose(command).await.unwrap();
+    log.stop().await;
+
+    let (lead, client) = lead(&scene.data, scene.host.url()).await;
+    (scene.lead, scene.client) = (Some(lead), client);
+    scene.tell();
+    scene.heard("ClockSetBack").await;
+    scene.checkout.copy("example-repo");
+    scene.published(&scene.checkout.push("Bookinfo")).await;
+    scene.checkout.files(DEPLOY);
+    let date = scene.checkout.git(&["log", "-1", "--format=%ct", &format!("origin/{DEPLOY}")]);
+    assert!(date.trim().parse::<i64>().unwrap() < wrong.as_second(), "{date}");
     scene.stop().await;
 }
 

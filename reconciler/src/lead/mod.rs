@@ -23,6 +23,7 @@ mod watch;
 
 mod agreement;
 pub mod backups;
+mod clock;
 mod forge;
 mod notes;
 mod propose;

@@ -89,6 +89,7 @@ impl Knowledge {
             Change::Invite { token, owner, until } => self.invite(token, owner, *until),
             Change::InviteAnother { token, owner, until } => self.invite_another(token, owner, *until),
             Change::Enrol { token, key } => self.enrol(token, key),
+            Change::SetClock { to } => self.set_clock(*to),
             Change::Event { severity, reason, regarding, message } => {
                 self.tell(*severity, reason, regarding.clone(), message);
                 CommandResult::Done

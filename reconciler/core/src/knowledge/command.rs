@@ -108,6 +108,8 @@ pub enum Change {
     InviteAnother { token: String, owner: String, until: Timestamp },
     /// Uses a token for the certificate of a key, both by their SHA-256.
     Enrol { token: String, key: String },
+    /// Sets the time back to that of the leader, because a clock was or is wrong.
+    SetClock { to: Timestamp },
     /// Records an event for users.
     Event { severity: EventSeverity, reason: String, regarding: String, message: String },
 }
@@ -195,6 +197,14 @@ impl Command {
     pub fn level(&self) -> Level {
         self.level
     }
+
+    /// Replaces the time of a follower by that of the leader. A token lasts as long as it was meant to.
+    pub fn restamp(&mut self, now: Timestamp) {
+        if let Change::Invite { until, .. } | Change::InviteAnother { until, .. } = &mut self.change {
+            *until = now.checked_add(until.duration_since(self.now)).unwrap_or(now);
+        }
+        self.now = now;
+    }
 }
 
 impl Change {
@@ -237,6 +247,7 @@ impl fmt::Display for Command {
                 write!(f, "Invite({owner}) {key}")
             }
             Change::Enrol { .. } => write!(f, "Enrol {key}"),
+            Change::SetClock { to } => write!(f, "SetClock({to}) {key}"),
             Change::Event { reason, .. } => write!(f, "Event({reason}) {key}"),
         }
     }

@@ -34,8 +34,11 @@ impl Level {
     /// Several tokens of one role at a time.
     pub const SEVERAL_TOKENS: Self = Self(6);
 
+    /// A clock that is set back.
+    pub const CLOCK: Self = Self(7);
+
     /// The highest level that this program can read.
-    pub const NEWEST: Self = Self::SEVERAL_TOKENS;
+    pub const NEWEST: Self = Self::CLOCK;
 
     pub fn is_first(&self) -> bool {
         *self == Self::FIRST
@@ -58,6 +61,7 @@ impl Change {
     /// Returns the level of the first leads that can read this change.
     pub fn level(&self) -> Level {
         match self {
+            Self::SetClock { .. } => Level::CLOCK,
             Self::InviteAnother { .. } => Level::SEVERAL_TOKENS,
             Self::DeleteLeftovers { .. } => Level::LEFTOVERS,
             Self::Revoke { .. } => Level::REVOCATIONS,

@@ -22,6 +22,7 @@ use crate::moves::Waiting;
 mod apply;
 mod approval;
 mod brake;
+mod clock;
 mod command;
 mod epoch;
 mod events;
@@ -43,6 +44,7 @@ mod settled;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use clock::AHEAD_MAX;
 pub use command::{Change, Command, CommandResult, Good, Intent, Note, Outcome};
 use hashes::Hashes;
 pub use history::{FirstPlaces, Sampled};
@@ -66,8 +68,11 @@ pub struct Knowledge {
     /// The highest level of any command.
     #[serde(default, skip_serializing_if = "Level::is_first")]
     pub level: Level,
-    /// The latest time of any command.
+    /// The latest time of any command since the clock was last set back.
     pub now: Timestamp,
+    /// Once the clock was set back: a time that no certificate of the leads was issued after, unless `now` is later.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    latest: Option<Timestamp>,
     /// The epoch of the newest leadership.
     pub epoch: Epoch,
     /// The id of this group of leads, chosen at random by its first leader.

@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use qonnect_schema::revision::Revision;
 use qonnect_schema::{ComponentRef, SnapshotSpec};
 
+use crate::knowledge::AHEAD_MAX;
 use crate::placement::{Plan, Planner, Touched};
 use crate::review::Bindings;
 
@@ -39,6 +40,8 @@ impl Planning {
         snapshot: SnapshotSpec,
     ) -> (&Plan, &SnapshotSpec) {
         let now = snapshot.now;
+        // A plan from before the clock was set back has the signals and deadlines of another time.
+        self.last.take_if(|last| last.snapshot.now.duration_since(now) > AHEAD_MAX);
         let full_plan_due = self.full_plan_at.is_some_and(|at| at <= now);
         let touched =
             |last: &LastPlan| Touched::between((&last.revision, &last.snapshot), (revision, &snapshot));

@@ -126,8 +126,7 @@ impl PeerServer {
             }
             Request::JoinState => Response::JoinState(self.join_state().await),
             Request::Propose(mut command) => {
-                // The time of the Knowledge Base never goes back, so the wrong clock of a follower would outlast its correction.
-                command.now = Timestamp::now();
+                command.restamp(Timestamp::now());
                 match write(raft, &self.connections, Arc::new(command), None).await {
                     Ok((answer, index)) => Response::Written { answer, index },
                     Err(Error::NotLeader { leader }) => Response::NotLeader { leader },

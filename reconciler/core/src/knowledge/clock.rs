@@ -1,0 +1,200 @@
+//! Sets the time of the Knowledge Base back when it is ahead of the leader's clock. Otherwise it would stand still until then.
+//!
+//! The leader cannot tell whether a clock was ahead before, or its own is behind now. So this has to be safe in both cases.
+//!
+//! *Guarantees:* What is revoked stays revoked. A revocation covers all certificates that leads have signed before it, and none
+//! that they sign after it.
+
+use std::sync::Arc;
+
+use jiff::{SignedDuration, Timestamp};
+use qonnect_schema::api::EventSeverity;
+
+use super::{CommandResult, Knowledge};
+
+/// A smaller difference passes by itself. Right clocks differ by less.
+pub(crate) const AHEAD_MAX: SignedDuration = SignedDuration::from_mins(1);
+
+impl Knowledge {
+    /// Returns whether the time has to be set back to this one.
+    pub fn is_ahead_of(&self, clock: Timestamp) -> bool {
+        self.now.duration_since(clock) > AHEAD_MAX
+    }
+
+    /// Returns the time of issue for a new certificate of `owner`. It does not depend on the clock of the lead that signs.
+    pub fn issue_time(&self, owner: &str) -> Timestamp {
+        self.revoked.get(owner).map_or(self.now, |revoked| just_after(*revoked).max(self.now))
+    }
+
+    /// Returns whether `owner` was revoked after a token was made at this time.
+    pub fn is_token_revoked(&self, owner: &str, made: Timestamp) -> bool {
+        // Once the clock was set back, times do not tell what came first. Revocations then drop the tokens.
+        self.latest.is_none() && self.is_revoked(owner, Some(made))
+    }
+
+    /// Begins a revocation, and returns up to which time of issue it refuses certificates.
+    pub(super) fn begin_revocation(&mut self, owner: &str) -> Timestamp {
+        let Some(latest) = self.latest else { return self.now };
+        Arc::make_mut(&mut self.invitations).retain(|_, known| known.owner != owner);
+        let until = latest.max(self.now);
+        self.latest = Some(just_after(until));
+        until
+    }
+
+    /// Sets the time back. What has happened after `to` has happened at `to`, and deadlines keep the time that they have left.
+    pub(super) fn set_clock(&mut self, to: Timestamp) -> CommandResult {
+        if !self.is_ahead_of(to) {
+            return CommandResult::Unchanged;
+        }
+        let from = std::mem::replace(&mut self.now, to);
+        self.latest = self.latest.max(Some(just_after(from)));
+        self.invitations = Arc::default();
+        let correct = |time: &mut Timestamp| {
+            let left = time.duration_since(from).max(SignedDuration::ZERO);
+            *time = (*time).min(to.checked_add(left).unwrap_or(Timestamp::MAX));
+        };
+        for state in Arc::make_mut(&mut self.clusters).values_mut().map(Arc::make_mut) {
+            correct(&mut state.since);
+            let others = state.back.iter_mut().chain(&mut state.reported);
+            others.chain(state.failing.values_mut()).for_each(correct);
+        }
+        if let Some(brake) = self.brake.as_mut().map(Arc::make_mut) {
+            correct(&mut brake.since);
+            brake.released.iter_mut().for_each(correct);
+        }
+        for placement in Arc::make_mut(&mut self.placements).values_mut().map(Arc::make_mut) {
+            for placed in placement.spec.components.values_mut() {
+                placed.improved.iter_mut().for_each(correct);
+                placed.arrived.iter_mut().for_each(|arrived| correct(&mut arrived.at));
+                placed.moving.iter_mut().for_each(|moving| correct(&mut moving.deadline));
+                placed.gave_up.iter_mut().for_each(|gave_up| correct(&mut gave_up.until));
+            }
+        }
+        for record in Arc::make_mut(&mut self.revisions).iter_mut().map(Arc::make_mut) {
+            correct(&mut record.seen);
+        }
+        let message = format!(
+            "the time of the leads was {from:.0}, and the clock of the leader says {to:.0}: check the clocks of all leads; tokens \
+             have ended"
+        );
+        self.tell(EventSeverity::Warning, "ClockSetBack", "fleet".into(), message);
+        CommandResult::Done
+    }
+}
+
+/// Returns the next time that the serial number of a certificate can hold.
+fn just_after(time: Timestamp) -> Timestamp {
+    time.checked_add(SignedDuration::from_millis(1)).unwrap_or(time)
+}
+
+#[cfg(test)]
+mod tests {
+    use qonnect_schema::api::Registration;
+    use qonnect_schema::documents::placement::{Arrival, Cause, ComponentPlacement, Move, MovePhase};
+    use qonnect_schema::{Epoch, Origin, Placement, PlacementSpec};
+
+    use super::*;
+    use crate::knowledge::{Change, Command};
+
+    const FOG: &str = "cluster/fog";
+    const EARLY: i64 = 1_000;
+    const LATE: i64 = 9_000;
+
+    fn at(second: i64) -> Timestamp {
+        Timestamp::from_second(second).unwrap()
+    }
+
+    fn apply(knowledge: &mut Knowledge, second: i64, change: Change) -> CommandResult {
+        let index = knowledge.index + 1;
+        knowledge.apply(index, &Command::new(index.to_string(), at(second), change))
+    }
+
+    fn set_back(knowledge: &mut Knowledge) {
+        assert_eq!(apply(knowledge, EARLY, Change::SetClock { to: at(EARLY) }), CommandResult::Done);
+    }
+
+    fn revoke() -> Change {
+        Change::Revoke { owner: FOG.into() }
+    }
+
+    fn invite(until: i64) -> Change {
+        Change::Invite { token: "t".into(), owner: FOG.into(), until: at(until) }
+    }
+
+    fn enrol() -> Change {
+        Change::Enrol { token: "t".into(), key: "k".into() }
+    }
+
+    #[test]
+    fn waits_go_on_from_the_corrected_time() {
+        let mut knowledge = Knowledge::default();
+        let registration =
+            Registration { incarnation: 1, agent_version: String::new(), kubernetes_version: String::new() };
+        apply(&mut knowledge, LATE, Change::Register { cluster: "fog".into(), registration });
+        let placed = ComponentPlacement {
+            arrived: Some(Arrival { at: at(LATE), cause: Cause::Improved }),
+            moving: Some(Move { from: "edge".into(), phase: MovePhase::Placing, deadline: at(LATE + 600) }),
+            improved: vec![at(5), at(LATE)],
+            ..Default::default()
+        };
+        let spec = PlacementSpec { components: [("web".into(), placed)].into(), ..Default::default() };
+        let placements = [("shop".into(), Placement::new("shop", spec))].into();
+        apply(&mut knowledge, LATE, Change::Deployed { placements, releases: [].into() });
+
+        set_back(&mut knowledge);
+        assert_eq!((knowledge.now, knowledge.clusters["fog"].since), (at(EARLY), at(EARLY)));
+        let placed = &knowledge.placements["shop"].spec.components["web"];
+        assert_eq!(placed.arrived.unwrap().at, at(EARLY));
+        assert_eq!(placed.moving.as_ref().unwrap().deadline, at(EARLY + 600));
+        assert_eq!(placed.improved, [at(5), at(EARLY)]);
+    }
+
+    #[test]
+    fn revocations_keep_their_order_with_certificates_and_tokens() {
+        let mut knowledge = Knowledge::default();
+        apply(&mut knowledge, LATE, invite(LATE + 100));
+        apply(&mut knowledge, LATE, revoke());
+        set_back(&mut knowledge);
+        assert!(knowledge.is_revoked(FOG, Some(at(LATE))));
+        assert_eq!(apply(&mut knowledge, EARLY, enrol()), CommandResult::NotFound);
+        for _ in 0..2 {
+            apply(&mut knowledge, EARLY, invite(EARLY + 100));
+            assert!(!knowledge.is_token_revoked(FOG, at(EARLY)));
+            assert_eq!(apply(&mut knowledge, EARLY, enrol()), CommandResult::Done);
+            let issued = Some(knowledge.issue_time(FOG));
+            assert!(!knowledge.is_revoked(FOG, issued));
+            apply(&mut knowledge, EARLY, revoke());
+            assert!(knowledge.is_revoked(FOG, issued));
+            assert_eq!(apply(&mut knowledge, EARLY, enrol()), CommandResult::NotFound);
+        }
+    }
+
+    #[test]
+    fn a_backup_brings_back_no_wrong_time_and_loses_no_revocation() {
+        for is_corrected in [false, true] {
+            let mut old = Knowledge::default();
+            apply(&mut old, LATE, Change::OpenEpoch { node: 1, term: 1, group: "old".into() });
+            let issued = Some(old.issue_time(FOG));
+            if is_corrected {
+                set_back(&mut old);
+            }
+            let mut new = Knowledge::default();
+            apply(&mut new, EARLY, Change::OpenEpoch { node: 1, term: 1, group: "new".into() });
+            let origin = Some(Origin { group: "old".into(), epoch: Epoch::default() });
+            apply(&mut new, EARLY, Change::Blocked { origin });
+            apply(&mut new, EARLY, Change::Restore { backup: Box::new(old.kept_by_backup()), adopt: None });
+            if !is_corrected {
+                set_back(&mut new);
+            }
+            apply(&mut new, EARLY, revoke());
+            assert!(new.now == at(EARLY) && new.is_revoked(FOG, issued), "{is_corrected}");
+        }
+    }
+
+    #[test]
+    fn the_clock_of_a_follower_does_not_change_how_long_a_token_lasts() {
+        let mut command = Command::new("1".into(), at(LATE), invite(LATE + 100));
+        command.restamp(at(EARLY));
+        assert_eq!((command.now, command.change), (at(EARLY), invite(EARLY + 100)));
+    }
+}

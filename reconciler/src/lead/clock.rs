@@ -1,0 +1,26 @@
+//! Sets the time of the Knowledge Base back to the clock of this lead, while it leads.
+
+use std::time::Duration;
+
+use jiff::Timestamp;
+use qonnect_core::knowledge::Change;
+
+use crate::consensus::Consensus;
+
+/// The time between two comparisons. A failover waits at most this much longer after a clock was corrected.
+const PAUSE: Duration = Duration::from_secs(5);
+
+pub(super) async fn run(consensus: Consensus) {
+    let mut is_logged = false;
+    loop {
+        tokio::time::sleep(PAUSE).await;
+        let (leadership, knowledge) = (*consensus.leadership().borrow(), consensus.knowledge());
+        let to = Timestamp::now();
+        let Some(leadership) = leadership.filter(|_| knowledge.is_ahead_of(to)) else { continue };
+        let result = consensus.propose_as(leadership, consensus.command(Change::SetClock { to })).await;
+        if let Some(error) = result.as_ref().err().filter(|_| !is_logged) {
+            tracing::warn!(%error, "the time of the leads is ahead of this clock and cannot be set back, will retry");
+        }
+        is_logged = result.is_err();
+    }
+}
