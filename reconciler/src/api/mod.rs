@@ -29,6 +29,7 @@ mod routes;
 
 mod agents;
 mod backups;
+mod bodies;
 mod brake;
 mod budget;
 mod certificates;

@@ -18,6 +18,7 @@ use serde_json::Value;
 use tower_http::catch_panic::CatchPanicLayer;
 
 use super::access::Audience;
+use super::bodies::{self, Bodies};
 use super::explain::explain;
 use super::openapi::{CONSISTENCY, Operation, Routes};
 use super::problem::{BODY_BYTES_MAX, HttpProblem, SHORT_BODY_BYTES_MAX};
@@ -93,7 +94,8 @@ fn agent_routes(routes: &mut Routes) {
     let summary = "The other clusters to which the agent measures the round-trip time.";
     routes.add(agent("get", path, summary).returns::<Neighbours>(), get(agents::neighbours));
     let operation = agent("put", "/v1alpha1/clusters/{name}/report", "The state of a cluster.");
-    routes.add(operation.takes::<Report>().returns::<Grant>(), put(agents::report));
+    let room = from_fn_with_state(Arc::new(Bodies::default()), bodies::limit);
+    routes.add(operation.takes::<Report>().returns::<Grant>(), put(agents::report).layer(room));
     let path = "/v1alpha1/clusters/{name}/applications/{application}/certificate";
     let summary = "Sign a certificate for the proxies of an application on a cluster.";
     let operation = agent("post", path, summary).takes::<SigningRequest>().returns::<ProxyCertificate>();

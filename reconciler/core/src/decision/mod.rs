@@ -105,7 +105,7 @@ fn draft(input: &Input<'_>, rendered: &mut Rendered) -> Result<Option<Draft>, BT
     let Input { revision, snapshot, releases, frozen, .. } = *input;
     let node_ports =
         node_ports::choose(&node_ports::Input { revision, snapshot, releases, frozen, copies: &copies })?;
-    let mut tree = objects::render(input, (&copies, &node_ports), rendered);
+    let mut tree = objects::render(input, (&copies, &node_ports), rendered)?;
     let refused = rendered.verified.refused(input.frozen, input.deployed);
     if !refused.is_empty() {
         return Err(refused);

@@ -1,6 +1,6 @@
 //! Renders the objects of all components for every cluster.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use qonnect_schema::revision::ApplicationSource;
@@ -15,34 +15,47 @@ use crate::copies::{AllCopies, Copies};
 use crate::render::{self, Context};
 
 /// Returns the files below `clusters/`, without the releases. Those of frozen applications are as they are deployed.
+///
+/// The error names the applications that are too large, each with the reason.
 pub(super) fn render(
     input: &Input<'_>,
     (copies, node_ports): (&AllCopies, &BTreeMap<String, NodePorts>),
     rendered: &mut Rendered,
-) -> Files {
+) -> Result<Files, BTreeMap<String, String>> {
     rendered.fit(input.revision, input.deployed);
-    let mut all = frozen(input);
+    let bytes_max = rendered.verified.limits.bytes_of_one;
+    let (mut all, mut refused) = (frozen(input), BTreeMap::new());
     for (name, source) in &input.revision.applications {
         if let Some(copies) = copies.get(name) {
             let node_ports = node_ports.get(name).cloned().unwrap_or_default();
             let reported = Reported::of(input, name, copies, node_ports);
-            let render = |reported: &Reported| application(input, source, copies, reported);
-            all.insert(name.clone(), rendered.files(source, copies, reported, render));
+            let render = |reported: &Reported| application(input, source, copies, reported, bytes_max);
+            match rendered.files(source, copies, reported, render) {
+                Ok(files) => drop(all.insert(name.clone(), files)),
+                Err(why) => drop(refused.insert(name.clone(), why)),
+            }
         }
+    }
+    if !refused.is_empty() {
+        return Err(refused);
     }
     rendered.verified.retain(|name| all.contains_key(name));
     all.iter().for_each(|(name, files)| rendered.verified.take(name, files));
-    all.values().flat_map(|files| files.iter().cloned()).collect()
+    Ok(all.values().flat_map(|files| files.iter().cloned()).collect())
 }
 
 /// Renders one application for all clusters that have a copy of one of its components, or a relay for one.
+///
+/// Stops at the cluster with which it exceeds `bytes_max`, so that a large one does not fill the memory.
 fn application(
     input: &Input<'_>,
     source: &ApplicationSource,
     copies: &BTreeMap<String, Copies>,
     reported: &Reported,
-) -> RenderedFiles {
-    let mut all = Vec::new();
+    bytes_max: usize,
+) -> Result<RenderedFiles, String> {
+    let mut all: Vec<(String, Arc<[u8]>)> = Vec::new();
+    let (mut contents, mut size) = (BTreeSet::<Arc<[u8]>>::new(), 0);
     let name = source.application.name();
     let (clusters, access) = (&input.revision.clusters, &reported.access);
     let node_ports = &|cluster: &str| reported.node_ports(cluster);
@@ -60,6 +73,7 @@ fn application(
             cluster_scoped: &cluster_scoped,
             live: &reported.on(cluster),
         };
+        let first = all.len();
         let (file, bytes) = render::namespace(&context);
         all.push((format!("{}/{name}/{file}", layout::cluster_folder(cluster)), bytes));
         if !routes.components.is_empty() {
@@ -77,14 +91,24 @@ fn application(
             let files = render::component(component, &Context { live: &live, ..context }).into_iter();
             all.extend(files.map(|(file, bytes)| (format!("{folder}/{file}"), bytes)));
         }
-    }
-    for (path, bytes) in &mut all {
-        // Shares the bytes of unchanged files with the deployed ones, which saves memory.
-        if let Some(deployed) = input.deployed.files.get(path).filter(|deployed| *deployed == bytes) {
-            *bytes = deployed.clone();
+        for (path, bytes) in &mut all[first..] {
+            size += bytes.len();
+            // Equal files share their bytes, with those of other clusters and with the deployed ones.
+            let deployed = input.deployed.files.get(path.as_str()).filter(|deployed| **deployed == *bytes);
+            if let Some(known) = contents.get(&**bytes).or(deployed).cloned() {
+                *bytes = known;
+            }
+            contents.insert(bytes.clone());
+        }
+        if size > bytes_max {
+            return Err(format!(
+                "its objects have more than the {} MiB that an application may have on all clusters together; make them \
+                 smaller, or send them to fewer clusters",
+                bytes_max >> 20
+            ));
         }
     }
-    all.into()
+    Ok(all.into())
 }
 
 /// Returns the deployed files of the frozen applications.

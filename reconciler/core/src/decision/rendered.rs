@@ -36,7 +36,8 @@ struct Application {
     source: Arc<ApplicationSource>,
     copies: BTreeMap<String, Copies>,
     reported: Reported,
-    files: RenderedFiles,
+    /// The error says why it is too large.
+    files: Result<RenderedFiles, String>,
 }
 
 impl Rendered {
@@ -112,8 +113,8 @@ impl Rendered {
         source: &Arc<ApplicationSource>,
         copies: &BTreeMap<String, Copies>,
         reported: Reported,
-        render: impl FnOnce(&Reported) -> RenderedFiles,
-    ) -> RenderedFiles {
+        render: impl FnOnce(&Reported) -> Result<RenderedFiles, String>,
+    ) -> Result<RenderedFiles, String> {
         let name = source.application.name();
         let same = |known: &Application| {
             known.copies == *copies

@@ -29,18 +29,23 @@ pub(super) struct Verified {
 }
 
 /// The most bytes that an application may have on all clusters together. Every push of it writes them into the deploy branch.
-const BYTES_OF_ONE_MAX: u64 = 128 << 20;
+const BYTES_OF_ONE_MAX: usize = 128 << 20;
 
-/// The largest folder that an agent accepts, without `release.yaml`.
+/// The largest folder that an agent accepts, without `release.yaml`, and the largest application.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
     files: usize,
     pub(super) bytes: u64,
+    pub(super) bytes_of_one: usize,
 }
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { files: folder::FILES_MAX - 1, bytes: folder::TOTAL_BYTES_MAX - folder::FILE_BYTES_MAX }
+        Self {
+            files: folder::FILES_MAX - 1,
+            bytes: folder::TOTAL_BYTES_MAX - folder::FILE_BYTES_MAX,
+            bytes_of_one: BYTES_OF_ONE_MAX,
+        }
     }
 }
 
@@ -227,23 +232,13 @@ impl Known {
         known
     }
 
-    /// Returns why the application is too large for the fleet.
+    /// Returns why the application has too many objects.
     fn excess(&self) -> Option<String> {
-        let most = self.sizes.iter().max_by_key(|(_, size)| size.files);
-        if let Some((cluster, size)) = most.filter(|(_, size)| size.files > OBJECTS_OF_ONE_MAX) {
-            return Some(format!(
+        let (cluster, size) = self.sizes.iter().max_by_key(|(_, size)| size.files)?;
+        (size.files > OBJECTS_OF_ONE_MAX).then(|| {
+            format!(
                 "it has {} objects on {cluster}, and an application may have {OBJECTS_OF_ONE_MAX}; divide it into several applications",
                 size.files
-            ));
-        }
-        let bytes: u64 = self.sizes.values().map(|size| size.bytes).sum();
-        (bytes > BYTES_OF_ONE_MAX).then(|| {
-            format!(
-                "its objects have {} MiB on {} clusters together, and an application may have {} MiB; make them smaller, or send them to fewer \
-                 clusters",
-                bytes >> 20,
-                self.sizes.len(),
-                BYTES_OF_ONE_MAX >> 20
             )
         })
     }
@@ -273,11 +268,9 @@ mod tests {
     }
 
     #[test]
-    fn an_application_has_limits_of_objects_and_of_bytes_on_all_clusters() {
+    fn an_application_has_a_limit_of_objects() {
         assert_eq!(fault(2, 10, 10), None);
         let many = fault(1, OBJECTS_OF_ONE_MAX + 1, 1).unwrap();
         assert!(many.contains("5001 objects on 0"), "{many}");
-        let large = fault(30, 5, 1_000_000).unwrap();
-        assert!(large.contains("143 MiB on 30 clusters"), "{large}");
     }
 }

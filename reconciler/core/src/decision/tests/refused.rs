@@ -64,3 +64,24 @@ fn the_application_that_has_grown_most_stays_as_it_is_deployed_when_a_folder_is_
     fleet.decide(SAME);
     assert!(fleet.held()["bank"].contains("bytes"), "{:?}", fleet.held());
 }
+
+#[test]
+fn an_application_that_is_too_large_for_the_fleet_is_held_alone() {
+    let mut fleet = Fleet::running();
+    fleet.rendered.get_mut().verified.limits.bytes_of_one = 1 << 20;
+    let large = "x".repeat(1 << 17);
+    (0..9).for_each(|n| fleet.add("shop", map(&format!("m{n}"), &large)));
+    fleet.revision.applications.insert("bank".into(), application("bank", "2"));
+    fleet.publish(SAME).unwrap();
+    assert!(fleet.held()["shop"].contains("more than the 1 MiB"), "{:?}", fleet.held());
+    assert!(fleet.text("clusters/a/bank/db/00-configmap-db.yaml").contains("value: \"2\""));
+}
+
+#[test]
+fn equal_files_of_several_clusters_are_in_memory_once() {
+    let mut fleet = Fleet::new();
+    fleet.publish(&[("web", "a"), ("db", "b")]).unwrap();
+    let namespace =
+        |cluster: &str| &fleet.deployed.files[&format!("clusters/{cluster}/shop/{}", layout::NAMESPACE)];
+    assert!(Arc::ptr_eq(namespace("a"), namespace("b")));
+}
