@@ -7,11 +7,14 @@ use qonnect_schema::api::Details;
 
 use super::Knowledge;
 
-/// The number of Jobs of one application. Helm charts often give the Jobs of each upgrade new names.
+/// The number of Jobs of one component. Helm charts often give the Jobs of each upgrade new names.
+///
+/// Only the clusters of a component are believed about its Jobs, so no cluster can displace those of another one.
 const JOBS_MAX: usize = 200;
 
 impl Knowledge {
-    /// Remembers the succeeded Jobs of a report. Above the limit, Jobs of removed components are dropped first.
+    /// Remembers the succeeded Jobs of a report. Above the limit, drops those of removed components, and those that are no
+    /// longer reported.
     pub(super) fn remember_finished(&mut self, details: &Details) {
         for (component, reported) in
             details.components.iter().filter(|(_, reported)| !reported.succeeded.is_empty())
@@ -29,16 +32,20 @@ impl Knowledge {
                 continue;
             }
             let known = Arc::make_mut(&mut self.finished).entry(application.into()).or_default();
-            known.extend(fresh.clone());
+            known.extend(fresh);
             if known.len() > JOBS_MAX {
                 let components = &placement.spec.components;
                 known.retain(|job, _| {
                     job.split_once('/').is_some_and(|(name, _)| components.contains_key(name))
                 });
             }
-            while known.len() > JOBS_MAX {
-                let Some(oldest) = known.keys().find(|job| !fresh.contains_key(*job)).cloned() else { break };
-                known.remove(&oldest);
+            let prefix = format!("{component}/");
+            let own = known.keys().filter_map(|job| job.strip_prefix(&prefix));
+            let excess = own.clone().count().saturating_sub(JOBS_MAX);
+            let old = own.filter(|job| !reported.succeeded.contains_key(*job)).take(excess);
+            let old: Vec<String> = old.map(|job| format!("{prefix}{job}")).collect();
+            for job in old {
+                known.remove(&job);
             }
         }
     }
@@ -50,5 +57,32 @@ impl Knowledge {
             let placements = self.placements.clone();
             Arc::make_mut(&mut self.finished).retain(|name, _| placements.contains_key(name));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use qonnect_schema::documents::details::ComponentDetails;
+    use qonnect_schema::documents::placement::ComponentPlacement;
+    use qonnect_schema::{Placement, PlacementSpec};
+
+    use super::*;
+
+    #[test]
+    fn the_jobs_of_a_component_displace_only_its_own() {
+        let components = ["db", "web"].map(|name| (name.to_owned(), ComponentPlacement::default())).into();
+        let placement = Placement::new("shop", PlacementSpec { components, ..Default::default() });
+        let placements = Arc::new(BTreeMap::from([("shop".to_owned(), Arc::new(placement))]));
+        let mut knowledge = Knowledge { placements, ..Default::default() };
+        for (component, jobs) in
+            [("shop/db", 0..1), ("shop/web", 0..JOBS_MAX), ("shop/web", JOBS_MAX..2 * JOBS_MAX)]
+        {
+            let succeeded = jobs.map(|job| (job.to_string(), "run".to_owned())).collect();
+            let components =
+                [(component.into(), ComponentDetails { succeeded, ..Default::default() })].into();
+            knowledge.remember_finished(&Details { components, ..Default::default() });
+        }
+        assert!(knowledge.finished["shop"].contains_key("db/0"));
+        assert_eq!(knowledge.finished["shop"].len(), 1 + JOBS_MAX);
     }
 }
