@@ -45,7 +45,10 @@ pub(super) fn check(
         if !text.contains("${") {
             return;
         }
-        let pointer = || place.at(&steps.iter().map(|step| format!("/{}", escape(step))).collect::<String>());
+        // Keys below that of a value may be part of a password, too.
+        let shown = steps.iter().take(if secret { 2 } else { steps.len() });
+        let pointer =
+            || place.at(&shown.clone().map(|step| format!("/{}", escape(step))).collect::<String>());
         for piece in substitution::pieces(text) {
             let Some((code, message, help)) = variable(piece, component, all) else { continue };
             if certain || code == UNKNOWN_VARIABLE {

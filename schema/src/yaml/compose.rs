@@ -175,7 +175,8 @@ impl<'a> Composer<'a> {
             } else if keys.insert(key.clone()) {
                 members.push(Member { key, key_range, node });
             } else {
-                let message = format!("duplicate key `{key}`");
+                // The key is not named: it may be part of a password without quotes.
+                let message = "this key is in its map twice".into();
                 let help = Some("keep one of them".into());
                 self.faults.push(Fault { code: "duplicate-key", range: key_range, message, help });
             }

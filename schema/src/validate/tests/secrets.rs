@@ -13,6 +13,8 @@ fn no_value_of_a_secret_is_in_a_finding_or_its_excerpt() {
         secret("stringData:\n  password: a${cluster.hunter2"),
         secret("stringData:\n  password: a${clustr.hunter2}"),
         secret("stringData:\n  password: a${component.hunter2.host}"),
+        secret("stringData:\n  password: {hunter2: a, hunter2: b}"),
+        secret("stringData:\n  password: {hunter2: \"${cluster.x}\"}"),
         secret("data:\n  password: hunter2"),
         secret("data:\n---\npassword: hunter2"),
         secret("stringData:\n  config: |\n---\nkind: Config\ntoken: hunter2: x"),
