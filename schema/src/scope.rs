@@ -4,6 +4,10 @@ use serde_json::Value;
 
 use crate::manifest::{ObjectId, is_cluster_scoped};
 
+/// The code of the finding that `fleet.yaml` does not allow a cluster-scoped kind. If another application defines the kind, leads
+/// report it as a warning for objects that exist already.
+pub const CLUSTER_SCOPED: &str = "cluster-scoped";
+
 /// Returns the identity of an object in its cluster. An object without a namespace gets `own`, the one of its
 /// application, unless its kind is cluster-scoped.
 ///

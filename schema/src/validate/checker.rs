@@ -33,8 +33,8 @@ pub struct Checked {
     pub refused: bool,
     /// The applications with errors, including unreadable ones. They stay at their last good revision.
     pub faulty: BTreeSet<String>,
-    /// Those faulty applications whose only errors are about an object, a node port, a wide host or a quota. A single commit does not tell
-    /// which application had it first.
+    /// Those faulty applications whose only errors are about an object, a node port, a wide host, a quota or the kind of another
+    /// application. A single commit does not tell which application had it first.
     pub conflicting: BTreeMap<String, Arc<ApplicationSource>>,
 }
 

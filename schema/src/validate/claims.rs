@@ -8,6 +8,7 @@ use super::findings::{Findings, Origin};
 use crate::claims::{Owners, Thing};
 use crate::documents::application::Expose;
 use crate::layout;
+use crate::scope::CLUSTER_SCOPED;
 
 /// Reports conflicts. The error is in the application that comes later by name, or in the later component of the same
 /// application.
@@ -94,7 +95,7 @@ fn foreign_kinds(applications: &BTreeMap<String, Arc<Read>>, findings: &mut Find
             let Some(definer) = defined.get(&kind) else { continue };
             let message = format!("`{}` is cluster-scoped, as `{definer}` defines it", object.id.kind);
             let origin = Origin::manifest(&object.file, object.document, name);
-            findings.error(origin, "cluster-scoped", format!("{}/kind", object.pointer), message).help(
+            findings.error(origin, CLUSTER_SCOPED, format!("{}/kind", object.pointer), message).help(
                 format!("allow it for all applications with `clusterScoped: [{kind}]` in `fleet.yaml`"),
             );
         }

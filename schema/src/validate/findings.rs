@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::diagnostic::{Diagnostic, Place, Severity};
 use crate::revision::hosts::WIDE_HOST;
+use crate::scope::CLUSTER_SCOPED;
 use crate::tree::Tree;
 use crate::yaml::{self, Dialect, Fault, Limits, Node, Part, Range};
 
@@ -242,10 +243,12 @@ fn shorten(diagnostics: Vec<Diagnostic>) -> Vec<Diagnostic> {
     let errors = diagnostics.iter().filter(|found| found.severity == Severity::Error).count();
     let mut warnings_left = FINDINGS_MAX.saturating_sub(errors);
     let mut errors_left = FINDINGS_MAX;
-    let mut with_wide_host = BTreeSet::new();
+    let mut judged = BTreeSet::new();
     let keep = |found: &Diagnostic| {
-        // Leads judge a wide host by its finding, however many errors other applications have.
-        if found.code == WIDE_HOST && with_wide_host.insert(found.application.clone()) {
+        // Leads judge these by their findings, however many errors other applications have.
+        if [WIDE_HOST, CLUSTER_SCOPED].contains(&found.code.as_str())
+            && judged.insert((found.code.clone(), found.application.clone()))
+        {
             return true;
         }
         let left = if found.severity == Severity::Error { &mut errors_left } else { &mut warnings_left };

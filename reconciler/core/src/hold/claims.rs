@@ -9,6 +9,7 @@ use qonnect_schema::layout;
 use qonnect_schema::revision::ApplicationSource;
 use qonnect_schema::revision::hosts::WIDE_HOST;
 use qonnect_schema::revision::quota::OVER_QUOTA;
+use qonnect_schema::scope::CLUSTER_SCOPED;
 
 use super::{Candidate, Effective};
 use crate::knowledge::Knowledge;
@@ -27,11 +28,11 @@ pub(super) fn settle(candidate: &Candidate, before: Option<&Effective>, knowledg
     candidate.faulty.retain(|name| !conflicting.contains_key(name));
     let may_conflict = !conflicting.is_empty();
     candidate.revision.applications.extend(conflicting);
-    let (hosts, validated): (Vec<_>, Vec<_>) = validated
+    let (forbidden, validated): (Vec<_>, Vec<_>) = validated
         .into_iter()
         .filter(|finding| finding.code != OVER_QUOTA)
-        .partition(|finding| finding.code == WIDE_HOST);
-    claims.hold_new_hosts(&mut candidate, hosts);
+        .partition(|finding| [WIDE_HOST, CLUSTER_SCOPED].contains(&finding.code.as_str()));
+    claims.hold_unless_running(&mut candidate, forbidden);
     // An application that is held goes back to a version with other claims. Each round holds one more, so the loop ends.
     loop {
         let held = candidate.faulty.len();

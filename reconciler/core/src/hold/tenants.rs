@@ -1,11 +1,14 @@
-//! Holds applications that go beyond the quota or the hosts of their tenant. What runs already goes on, with a warning.
+//! Holds applications that go beyond their quota, their hosts or their kinds. What runs already goes on, with a warning.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use qonnect_schema::diagnostic::{Diagnostic, Severity};
-use qonnect_schema::layout;
+use qonnect_schema::manifest::ObjectId;
 use qonnect_schema::revision::quota::{self, Demand};
 use qonnect_schema::revision::{ApplicationSource, hosts};
+use qonnect_schema::{layout, scope};
+use serde_json::Value;
 
 use super::Candidate;
 use super::claims::Claims;
@@ -48,19 +51,40 @@ impl Claims<'_> {
         report(candidate, findings);
     }
 
-    /// Holds the applications of these findings about wide hosts, unless they serve all their hosts already.
-    pub(super) fn hold_new_hosts(&self, candidate: &mut Candidate, mut findings: Vec<Diagnostic>) {
+    /// Holds the applications of these findings about wide hosts and cluster-scoped kinds, unless they add no host or no such object.
+    pub(super) fn hold_unless_running(&self, candidate: &mut Candidate, mut findings: Vec<Diagnostic>) {
+        if findings.is_empty() {
+            return;
+        }
+        let held: Vec<_> = candidate.faulty.iter().filter_map(|name| self.source(name)).collect();
+        let all = candidate.revision.applications.values().chain(&held);
+        let defined = scope::cluster_scoped(&[], all.flat_map(|source| objects(source)));
+        let listed = &candidate.revision.fleet.cluster_scoped;
         for finding in &mut findings {
             let name = finding.application.as_deref().unwrap_or_default();
             let Some(new) = candidate.revision.applications.get(name) else { continue };
-            let old = self.source(name);
-            if self.has_its_claims(name) || old.is_some_and(|old| hosts::of(new).is_subset(&hosts::of(&old)))
-            {
+            let adds_nothing = |old: Arc<ApplicationSource>| match finding.code == hosts::WIDE_HOST {
+                true => hosts::of(new).is_subset(&hosts::of(&old)),
+                false => foreign(new, &defined, listed).is_subset(&foreign(&old, &defined, listed)),
+            };
+            if self.has_its_claims(name) || self.source(name).is_some_and(adds_nothing) {
                 finding.severity = Severity::Warning;
             }
         }
         report(candidate, findings);
     }
+}
+
+fn objects(source: &ApplicationSource) -> impl Iterator<Item = &Value> {
+    source.manifests.values().flatten().map(|manifest| &manifest.object)
+}
+
+/// Returns the objects of `defined` cluster-scoped kinds that neither `fleet.yaml` lists nor the application defines.
+fn foreign(source: &ApplicationSource, defined: &[String], listed: &[String]) -> BTreeSet<ObjectId> {
+    let allowed = scope::cluster_scoped(listed, objects(source));
+    let ids = objects(source).filter_map(|object| scope::placed(object, source.namespace(), &allowed));
+    ids.filter(|id| !id.namespace.is_empty() && defined.contains(&format!("{}.{}", id.kind, id.group)))
+        .collect()
 }
 
 /// Returns an error in an application, or a warning about the tenant as a whole.

@@ -31,6 +31,23 @@ fn two_pods(candidate: Candidate) -> Candidate {
     under(json!({"applications": ["*"], "quota": {"pods": 2}}), candidate)
 }
 
+/// Adds the application `a` with an error that depends on what ran before.
+fn with_error(code: &str, source: Arc<ApplicationSource>, mut candidate: Candidate) -> Candidate {
+    candidate.faulty.insert("a".into());
+    candidate.conflicting.insert("a".into(), source);
+    candidate.findings.push(Diagnostic {
+        severity: Severity::Error,
+        code: code.into(),
+        file: String::new(),
+        place: None,
+        pointer: String::new(),
+        message: String::new(),
+        help: None,
+        application: Some("a".into()),
+    });
+    candidate
+}
+
 fn first(candidate: &Candidate) -> Effective {
     judge(candidate, None, &Knowledge::default()).effective.unwrap()
 }
@@ -113,24 +130,33 @@ fn a_wide_host_holds_only_an_application_that_did_not_serve_it() {
             json!({"apiVersion": version, "kind": "Ingress", "metadata": {"name": "web"}, "spec": spec}),
         )
     };
-    let mut second = of("r2", &[]);
-    second.faulty.insert("a".into());
-    second.conflicting.insert("a".into(), serving("r2", "*.example.org"));
-    second.findings.push(Diagnostic {
-        severity: Severity::Error,
-        code: "wide-host".into(),
-        file: String::new(),
-        place: None,
-        pointer: String::new(),
-        message: String::new(),
-        help: None,
-        application: Some("a".into()),
-    });
+    let second = with_error("wide-host", serving("r2", "*.example.org"), of("r2", &[]));
     for (host, verdict) in [("*.example.org", Verdict::Accepted), ("a.example.org", Verdict::Held)] {
         let before = first(&of("r1", &[&serving("r1", host)]));
         let record = judge(&second, Some(&before), &Knowledge::default()).record;
         assert_eq!((record.verdict, record.findings.len()), (verdict, 1));
     }
+}
+
+#[test]
+fn the_cluster_scoped_kind_of_another_application_holds_only_one_that_adds_such_an_object() {
+    let definition = json!({
+        "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "issuers.pki.org"},
+        "spec": {"scope": "Cluster", "group": "pki.org", "names": {"kind": "Issuer"}},
+    });
+    let operator = with("operator", "r2", definition);
+    let issuer = |commit: &str, name: &str| {
+        with("a", commit, json!({"apiVersion": "pki.org/v1", "kind": "Issuer", "metadata": {"name": name}}))
+    };
+    let second = with_error("cluster-scoped", issuer("r2", "one"), of("r2", &[&operator]));
+    for (name, verdict) in [("one", Verdict::Accepted), ("other", Verdict::Held)] {
+        let before = first(&of("r1", &[&issuer("r1", name)]));
+        let record = judge(&second, Some(&before), &Knowledge::default()).record;
+        assert_eq!((record.verdict, record.findings.len()), (verdict, 1));
+    }
+    assert_eq!(judge(&second, None, &Knowledge::default()).record.held, ["a"]);
+    let restored = Effective::restored(second, BTreeMap::new(), &placed("a", "fog"));
+    assert_eq!(names_of(&restored), ["a", "operator"]);
 }
 
 #[test]
