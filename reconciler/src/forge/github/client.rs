@@ -120,7 +120,7 @@ impl Client {
     }
 
     /// Sends a GraphQL query, for what the REST API cannot do.
-    pub(super) async fn graphql(&mut self, query: &str, variables: Value) -> Result<(), Error> {
+    pub(super) async fn graphql(&mut self, query: &str, variables: Value) -> Result<Value, Error> {
         self.check_limits(Method::Post)?;
         let mut client = self.sign_in().await?;
         let what = "a query".to_owned();
@@ -142,7 +142,7 @@ impl Client {
         let response: Value = self.interpret(response, &what)?;
         match response.pointer("/errors/0/message").and_then(Value::as_str) {
             Some(why) => Err(Error::Refused { what, status: 200, why: shown(why) }),
-            None => Ok(()),
+            None => Ok(response),
         }
     }
 

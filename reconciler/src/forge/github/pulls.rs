@@ -207,10 +207,66 @@ impl Session {
         };
         let query = "mutation($pull: ID!, $method: PullRequestMergeMethod!) { \
             enablePullRequestAutoMerge(input: {pullRequestId: $pull, mergeMethod: $method}) { clientMutationId } }";
-        self.client.graphql(query, json!({"pull": pull.node_id, "method": method})).await
+        match self.client.graphql(query, json!({"pull": pull.node_id, "method": method})).await {
+            // GitHub does not wait for rules that are met already, nor on a branch without rules.
+            Err(Error::Refused { why, .. }) if why.contains("clean status") => {
+                self.merge_if_approved(pull, &request.commit, method).await
+            }
+            result => result.map(drop),
+        }
     }
+
+    /// Merges the pull request if a person has approved exactly this commit, and the rules ask for no further review.
+    async fn merge_if_approved(&mut self, pull: &Pull, commit: &str, method: &str) -> Result<(), Error> {
+        let query = "query($pull: ID!) { node(id: $pull) { ... on PullRequest { reviewDecision \
+            latestOpinionatedReviews(first: 100, writersOnly: true) { nodes { state author { __typename } commit { oid } } } } } }";
+        let answer = self.client.graphql(query, json!({"pull": pull.node_id})).await?;
+        if !is_approved(&answer["data"]["node"], commit) {
+            let why = "no rule of its branch waits for a review, and no person has approved this commit; merge it yourself, \
+                       and require an approving review on the branch";
+            let what = format!("auto-merge of pull request #{}", pull.number);
+            return Err(Error::Refused { what, status: 200, why: why.into() });
+        }
+        let query = "mutation($pull: ID!, $method: PullRequestMergeMethod!, $head: GitObjectID!) { \
+            mergePullRequest(input: {pullRequestId: $pull, mergeMethod: $method, expectedHeadOid: $head}) { clientMutationId } }";
+        self.client.graphql(query, json!({"pull": pull.node_id, "method": method, "head": commit})).await?;
+        tracing::info!(number = pull.number, "an approved pull request was merged");
+        Ok(())
+    }
+}
+
+/// Returns whether a person has approved a commit. `reviewDecision` alone may rest on the approval of an earlier proposal.
+fn is_approved(pull: &Value, commit: &str) -> bool {
+    let approves = |review: &Value| {
+        review["state"] == "APPROVED"
+            && review["author"]["__typename"] == "User"
+            && review["commit"]["oid"] == commit
+    };
+    let mut reviews = pull["latestOpinionatedReviews"]["nodes"].as_array().into_iter().flatten();
+    pull["reviewDecision"] == "APPROVED" && reviews.any(approves)
 }
 
 fn title(request: &PullRequest) -> String {
     request.title.chars().take(TITLE_CHARS_MAX).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_approval_of_a_person_for_this_commit_counts() {
+        let counts = |decision: Option<&str>, author: &str, commit: &str| {
+            let review =
+                json!({"state": "APPROVED", "author": {"__typename": author}, "commit": {"oid": commit}});
+            is_approved(
+                &json!({"reviewDecision": decision, "latestOpinionatedReviews": {"nodes": [review]}}),
+                "new",
+            )
+        };
+        assert!(counts(Some("APPROVED"), "User", "new"));
+        assert!(!counts(Some("APPROVED"), "User", "old"));
+        assert!(!counts(Some("APPROVED"), "Bot", "new"));
+        assert!(!counts(None, "User", "new"));
+    }
 }
