@@ -121,6 +121,18 @@ withFleet('changes appear while the page is open', fleets.demo, async (server) =
   await page.context().close();
 });
 
+withFleet('a spec branch that does not exist shows until it does', fleets.demo, async (server) => {
+  const page = await open(browser, server.url);
+  await settled(page);
+  const event = { time: new Date().toISOString(), severity: 'Warning', regarding: 'repository', message: 'no branch' };
+  const need = page.locator('.needs li', { hasText: 'The spec branch does not exist' });
+  server.change('events', [{ ...event, key: '9001', id: 9001, reason: 'SpecBranchMissing' }]);
+  await need.waitFor();
+  server.change('events', [{ ...event, key: '9002', id: 9002, reason: 'SpecBranchFound' }]);
+  await need.waitFor({ state: 'detached' });
+  await page.context().close();
+});
+
 withFleet('a person sees what waits for an approval, and that Git refuses decisions', fleets.demo, async (server) => {
   const page = await open(browser, server.url);
   await settled(page);

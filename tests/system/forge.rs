@@ -155,6 +155,34 @@ async fn merging_the_pull_request_of_a_batch_approves_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_pull_request_that_meets_all_rules_is_merged_only_if_a_person_has_approved_it() {
+    for (name, is_approved) in [("approved", true), ("unseen", false)] {
+        let site = Site::with(name, 1, |leads, github| {
+            github.call_clean(is_approved);
+            leads.checkout.edit(
+                "fleet.yaml",
+                "spec:\n",
+                "spec:\n  approval: {request: {autoMerge: squash}}\n",
+            );
+        })
+        .await;
+        if is_approved {
+            site.office.published(FIRST).await;
+        } else {
+            wait_for("the reason", PATIENCE, async || {
+                let events = site.office.leads.client_of_all().list::<qonnect_schema::api::Event>().await;
+                let events = events.map_err(|error| error.to_string())?.items;
+                let is_told = events.iter().any(|event| event.message.contains("no person has approved"));
+                if is_told { Ok(()) } else { Err(format!("{events:?}")) }
+            })
+            .await;
+            site.asked(FIRST, "").await;
+        }
+        site.end();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_pull_request_is_updated_and_closing_it_refuses_the_change() {
     let site = Site::open("closed", 1).await;
     let first = site.asked(FIRST, "").await;

@@ -85,6 +85,7 @@ pub(super) async fn sign(
         }
         (None, _) => return Err(refused("send a token, or show the certificate that you want to replace")),
     };
+    let requested = requested.issued_at(shared.knowledge().issue_time(&owner.to_string()));
     let signed = authority.sign(&owner, requested).await.map_err(fault)?;
     tracing::info!(%owner, by_token = token.is_some(), "a certificate was signed");
     Ok(Json(SignedCertificate { certificate: signed, renew_at: renewal(authority, &owner) }))
@@ -132,7 +133,7 @@ async fn redeem(shared: &Shared, token: &str, key: &str) -> Result<Principal, Ht
     let ended = || refused("this token is unknown or has ended; an administrator makes a new one");
     let invited = knowledge.invitations.get(&token).ok_or_else(ended)?;
     let owner = Principal::parse(&invited.owner).ok_or_else(ended)?;
-    if knowledge.is_revoked(&invited.owner, Some(invited.until - TOKEN_LASTS)) {
+    if knowledge.is_token_revoked(&invited.owner, invited.until - TOKEN_LASTS) {
         return Err(refused(&format!(
             "`{owner}` was revoked after this token was made; an administrator makes a new one"
         )));

@@ -60,6 +60,7 @@ fn for_people() -> Span {
 pub(crate) struct Requested {
     text: String,
     request: CertificateSigningRequestParams,
+    issued: Timestamp,
 }
 
 impl Requested {
@@ -67,7 +68,12 @@ impl Requested {
     pub(crate) fn read(text: &str) -> anyhow::Result<Self> {
         let request = CertificateSigningRequestParams::from_pem(text)
             .context("this is no certificate signing request in PEM, or its signature is wrong")?;
-        Ok(Self { text: text.into(), request })
+        Ok(Self { text: text.into(), request, issued: Timestamp::now() })
+    }
+
+    /// Sets the time of issue, which revocations compare. An external authority uses its own clock.
+    pub(crate) fn issued_at(self, issued: Timestamp) -> Self {
+        Self { issued, ..self }
     }
 
     /// Returns the SHA-256 of the key that gets the certificate.
@@ -99,9 +105,10 @@ impl Authority {
             Some(key) => {
                 let (certificate, key) = (self.certificate.clone(), key.clone());
                 let sign = move || {
-                    let Requested { request: mut signed, .. } = requested;
+                    let Requested { request: mut signed, issued, .. } = requested;
                     // Nothing but the key is taken from the request.
                     signed.params = leaf(&request, validity)?;
+                    signed.params.serial_number = Some(rcgen::SerialNumber::from(dates::serial(issued)?));
                     Ok(signed.signed_by(&issuer(&certificate, &key)?).context("cannot sign")?.pem())
                 };
                 // It reads the files of the authority.
@@ -167,7 +174,10 @@ impl OwnCertificate {
         let is_newer = |path: &Path| path.metadata().and_then(|metadata| metadata.modified());
         let fits_authority = is_newer(&self.certificate).ok() >= is_newer(authority).ok();
         let half = SignedDuration::try_from(validity / 2).unwrap_or_default();
-        let has_time = dates::end(&der).is_some_and(|end| end > Timestamp::now() + half);
+        // One that ends too late was issued by a clock that was ahead, and may not be valid yet.
+        let left = half..half * 2 + SignedDuration::from_hours(1);
+        let has_time =
+            dates::end(&der).is_some_and(|end| left.contains(&end.duration_since(Timestamp::now())));
         let has_names = names::is_lead(&der, name) && names::has_hosts(&der, hosts);
         // A full disk or a crash may have left an empty key, or the key of a certificate that was never written.
         let key = PrivateKeyDer::from_pem_file(&self.key).ok().zip(CryptoProvider::get_default());
@@ -248,5 +258,9 @@ mod tests {
             assert_eq!([is_new("lead-1"), is_new("lead-1")], [true, false]);
         }
         assert_eq!([is_new("lead-2"), is_new("lead-2")], [true, false]);
+        // It ends as late as one from a clock that was two days ahead.
+        let longer = Authority { clusters: Span::from_secs(92 * 24 * 60 * 60), ..authority.clone() };
+        own.provide(&longer, "lead-3", &["localhost".to_owned()]).unwrap();
+        assert_eq!([is_new("lead-3"), is_new("lead-3")], [true, false]);
     }
 }

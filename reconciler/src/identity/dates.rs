@@ -12,9 +12,9 @@ use super::random::random;
 /// The first bytes of the serial numbers that hold a time. The milliseconds since 1970 follow in six bytes, then eight random bytes.
 const MARK: [u8; 2] = *b"QN";
 
-/// Returns a new serial number that holds the current time.
-pub(super) fn serial_now() -> anyhow::Result<Vec<u8>> {
-    let millis = Timestamp::now().as_millisecond().to_be_bytes();
+/// Returns a new serial number that holds a time of issue.
+pub(super) fn serial(issued: Timestamp) -> anyhow::Result<Vec<u8>> {
+    let millis = issued.as_millisecond().to_be_bytes();
     Ok([&MARK, &millis[2..], &random()?[..8]].concat())
 }
 

@@ -117,7 +117,7 @@ pub(super) fn leaf(request: &CertificateRequest, validity: Duration) -> anyhow::
         params.extended_key_usages.push(ExtendedKeyUsagePurpose::ServerAuth);
     }
     params.use_authority_key_identifier_extension = true;
-    params.serial_number = Some(SerialNumber::from(dates::serial_now()?));
+    params.serial_number = Some(SerialNumber::from(dates::serial(jiff::Timestamp::now())?));
     valid_for(&mut params, validity)?;
     Ok(params)
 }

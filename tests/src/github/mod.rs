@@ -133,6 +133,11 @@ impl GitHub {
         self.hub().site.rename(name);
     }
 
+    /// Lets pull requests meet all rules from the start, so that automatic merging is refused.
+    pub fn call_clean(&self, is_approved: bool) {
+        self.hub().site.clean = Some(is_approved);
+    }
+
     pub fn calls(&self) -> Vec<Call> {
         self.hub().calls.clone()
     }

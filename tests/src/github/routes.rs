@@ -23,6 +23,8 @@ pub(super) struct Site {
     pub(super) pulls: Vec<Value>,
     statuses: BTreeMap<String, Vec<Value>>,
     checks: Checks,
+    /// Set if pull requests meet all rules from the start: whether a person has approved them.
+    pub(super) clean: Option<bool>,
 }
 
 impl Site {
@@ -30,7 +32,7 @@ impl Site {
         let name = "octo/fleet".to_owned();
         let (pulls, statuses) = (Vec::new(), BTreeMap::new());
         let (repository, url, earlier) = (repository.to_owned(), String::new(), Vec::new());
-        Self { repository, url, name, earlier, pulls, statuses, checks: Checks::default() }
+        Self { repository, url, name, earlier, pulls, statuses, checks: Checks::default(), clean: None }
     }
 
     pub(super) fn rename(&mut self, name: &str) {
@@ -237,21 +239,37 @@ impl Site {
         newest.into_values().collect()
     }
 
-    /// Enables automatic merging, which only GraphQL can do.
+    /// Answers GraphQL: enables automatic merging, tells of approvals, or merges.
     pub(super) fn query(&mut self, body: &Value) -> Answer {
         let id = body.pointer("/variables/pull").cloned().unwrap_or_default();
         let method =
             body.pointer("/variables/method").and_then(Value::as_str).unwrap_or_default().to_lowercase();
         let pull = self.pulls.iter_mut().find(|pull| pull["node_id"] == id);
-        match pull.filter(|_| {
-            body["query"].as_str().is_some_and(|query| query.contains("enablePullRequestAutoMerge"))
-        }) {
-            Some(pull) => {
+        let asks = |field: &str| body["query"].as_str().is_some_and(|query| query.contains(field));
+        let refused = |why: &str| Answer::new(200, json!({"errors": [{"message": why}]}));
+        match pull {
+            Some(pull) if asks("reviewDecision") => {
+                let review = json!({"state": "APPROVED", "author": {"__typename": "User"}, "commit": {"oid": pull["head"]["sha"]}});
+                let node = match self.clean {
+                    Some(true) => {
+                        json!({"reviewDecision": "APPROVED", "latestOpinionatedReviews": {"nodes": [review]}})
+                    }
+                    _ => json!({"reviewDecision": null, "latestOpinionatedReviews": {"nodes": []}}),
+                };
+                Answer::new(200, json!({"data": {"node": node}}))
+            }
+            Some(pull) if asks("mergePullRequest") && pull["head"]["sha"] == body["variables"]["head"] => {
+                let number = pull["number"].as_u64().unwrap_or_default();
+                self.merge(number, &method);
+                Answer::new(200, json!({"data": {"mergePullRequest": {"clientMutationId": null}}}))
+            }
+            Some(_) if self.clean.is_some() => refused("Pull request Pull request is in clean status"),
+            Some(pull) if asks("enablePullRequestAutoMerge") => {
                 let user = pull["user"].clone();
                 pull["auto_merge"] = json!({"enabled_by": user, "merge_method": method, "commit_title": "t", "commit_message": "m"});
                 Answer::new(200, json!({"data": {"enablePullRequestAutoMerge": {"clientMutationId": null}}}))
             }
-            None => Answer::new(200, json!({"errors": [{"message": "it does not resolve to a node"}]})),
+            _ => refused("it does not resolve to a node"),
         }
     }
 

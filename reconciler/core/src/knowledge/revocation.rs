@@ -10,7 +10,8 @@ use super::{CommandResult, Knowledge};
 impl Knowledge {
     /// Revokes all certificates of an owner that were issued up to now.
     pub(super) fn revoke(&mut self, owner: &str) -> CommandResult {
-        Arc::make_mut(&mut self.revoked).insert(owner.into(), self.now);
+        let until = self.begin_revocation(owner);
+        Arc::make_mut(&mut self.revoked).insert(owner.into(), until);
         let message = "its certificates that were issued before are refused";
         self.tell(EventSeverity::Warning, "CertificatesRevoked", owner.into(), message);
         CommandResult::Done

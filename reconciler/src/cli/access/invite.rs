@@ -67,13 +67,18 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
     ))
 }
 
+/// A date in the year 8307.
+const FAR_FUTURE: jiff::Timestamp = jiff::Timestamp::constant(200_000_000_000, 0);
+
 /// Asks the lead on this machine, with a certificate that lasts for this call only.
 fn by_authority(config: &Config, role: &str) -> anyhow::Result<Invitation> {
     let authority = config.authority.as_ref().context("this lead has no `authority` in its configuration")?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {
         let NewKey { key, request } = NewKey::generate("admin")?;
-        let signed = authority.for_a_call().sign(&Principal::Admin, Requested::read(&request)?).await?;
+        // No revocation may shut out the holder of the authority's key, whatever clock has dated it.
+        let requested = Requested::read(&request)?.issued_at(FAR_FUTURE);
+        let signed = authority.for_a_call().sign(&Principal::Admin, requested).await?;
         let folder = tempfile::tempdir().context("no temporary folder can be made")?;
         let files = (folder.path().join("certificate.pem"), folder.path().join("key.pem"));
         write(&files.0, &signed, true, &mut Vec::new())?;

@@ -73,6 +73,7 @@ impl Knowledge {
             Change::Restore { .. } => hash.add(self),
             Change::OpenEpoch { .. }
             | Change::Blocked { .. }
+            | Change::SetClock { .. }
             | Change::Recover { .. }
             | Change::Event { .. } => {}
         }

@@ -34,6 +34,7 @@ impl Knowledge {
             now: _,
             // These are for readers, or only for the state machine.
             level: _,
+            latest: _,
             revoked: _,
             invitations: _,
             waiting: _,
