@@ -95,7 +95,7 @@ soak-mesh: release ### Bookinfo through Istio on three real clusters
 soak-proxies: release ### Bookinfo with encrypted calls between three real clusters
 	$(SOAK) --test soak -- proxies --nocapture
 
-soak-charts: release ### the Helm charts: their checks, and an installation with running pods
+soak-charts: release ### the Helm charts: their checks, and on real nodes an operator, a dead node and a restore
 	tests/tidy/charts/check.sh
 	tests/tidy/charts/real.sh
 

@@ -3,20 +3,22 @@
 # removes everything that the cluster has left. tests/src/real_cluster.rs starts this script, so that the input closes
 # when the test ends for any reason.
 #
-#   cluster.sh NAME HOME ADDRESS/BITS NETWORK PAUSE NODES
+#   cluster.sh NAME HOME ADDRESS/BITS NETWORK PAUSE NODES [JOIN]
 #
 # HOME     a new folder for the files of the cluster: `kubeconfig`, `ready` as soon as the node is ready, and `var/log`
 # ADDRESS  the address of the node, with the prefix length of the network
 # NETWORK  the id of a process in the network namespace with the bridge `nodes`
 # PAUSE    the archive of an image whose container holds the namespaces of a pod
 # NODES    a folder that all clusters share, in which each writes the address and the name of its node for DNS
+# JOIN     the kubeconfig of another cluster, which the node joins instead of running a control plane. Its pods reach
+#          the API server and all nodes, but not the pods of other nodes.
 #
 # A node is a tree of processes in their own namespaces. When the first process ends, the kernel ends the others, and
 # removes their mounts, addresses and rules. Only the cgroups remain, and this script removes them.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-name=$1 home=$2 address=$3 network=$4 pause=$5 nodes=$6
+name=$1 home=$2 address=$3 network=$4 pause=$5 nodes=$6 join=${7:-}
 link=node$$
 pid=''
 groups=()
@@ -112,7 +114,7 @@ up() {
     printf '%s %s-worker\n' "${address%/*}" "$name" >"$nodes/$name"
     make_cgroups
     in_cgroups setsid unshare --ipc --mount --net --pid --uts --fork --kill-child --mount-proc \
-        "$here/node.sh" "$name" "$home" "$address" "$nodes" >"$home/var/log/node.log" 2>&1 </dev/null &
+        "$here/node.sh" "$name" "$home" "$address" "$nodes" "$join" >"$home/var/log/node.log" 2>&1 </dev/null &
     pid=$!
     printf '%s' "$pid" >"$home/pid"
     until [ "$(readlink "/proc/$pid/ns/net")" != "$(readlink /proc/self/ns/net)" ]; do

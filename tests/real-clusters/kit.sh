@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # What scripts need that install QONNECT on real clusters: images, a network, clusters, DNS and a Git server. Source this file with the variable
 # `root`, and call `enter` first. Needs root, and the programs in $PROGRAMS (default: those that `cargo build --release --workspace --bins` builds).
+# HELM names another program than the one that `make charts` builds. With KEEP=1, the folder with the files and logs of a run stays.
 #
 # All of it is in a network namespace that leads nowhere else:
 #
@@ -8,7 +9,7 @@
 #                                                      └─ node of the second cluster (10.77.0.3)
 
 cache=${QONNECT_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/qonnect}
-programs=${PROGRAMS:-$root/target/release}
+programs=$(realpath --canonicalize-missing "${PROGRAMS:-$root/target/release}")
 work=${QONNECT_WORK:-}
 host=10.77.0.1
 started=()
@@ -27,16 +28,21 @@ until_ok() {
 # Starts the calling script again in namespaces of its own. Before that, it downloads what the images contain.
 enter() {
     if [ -z "$work" ]; then
+        HELM=$(realpath --canonicalize-missing "${HELM:-$(printf '%s\n' "$cache"/helm-*/helm | tail -n 1)}")
+        [ -x "$HELM" ] || die "there is no $HELM: run make charts, or set HELM"
+        [[ -x $programs/qonnect && -x $programs/qonnect-agent ]] || die "$programs lacks the programs: build them, or set PROGRAMS"
         work=$(mktemp -d)
         "$root/kind-clusters/images/files.sh" "$work/qonnect" amd64 ssh openssl busybox >"$work/files.log" 2>&1 || die "$(cat "$work/files.log")"
         "$root/kind-clusters/images/files.sh" "$work/qonnect-agent" amd64 ssh >"$work/files.log" 2>&1 || die "$(cat "$work/files.log")"
         KUBEBUILDER_ASSETS=${KUBEBUILDER_ASSETS:-$("$root/tests/control-plane/build.sh")}
-        export QONNECT_WORK=$work KUBEBUILDER_ASSETS
+        export QONNECT_WORK=$work KUBEBUILDER_ASSETS HELM
         exec unshare --net --mount "$0" "$@"
     fi
     trap clean_up EXIT
+    set -o errtrace
+    trap 'printf "error: %s:%s: %s\n" "${BASH_SOURCE[0]}" "$LINENO" "$BASH_COMMAND" >&2' ERR
     mkdir "$work/tools"
-    ln -s "${HELM:-$(echo "$cache"/helm-*/helm)}" "$work/tools/helm"
+    ln -s "$HELM" "$work/tools/helm"
     export PATH=$work/tools:$KUBEBUILDER_ASSETS:$programs:$PATH
     make_network
     make_images
@@ -44,10 +50,39 @@ enter() {
 }
 
 clean_up() {
-    [ ${#started[@]} -eq 0 ] || kill "${started[@]}" 2>/dev/null || true
+    end "$?"
+    if [ -n "${KEEP:-}" ]; then say "the files are in $work"; else rm -rf "$work"; fi
+}
+
+# Ends all that this shell has started. After a failure it first describes the state.
+end() { # STATUS
     local cluster
+    trap - ERR
+    [ "$1" -eq 0 ] || (set +e && state) >&2 || true
+    [ ${#started[@]} -eq 0 ] || kill "${started[@]}" 2>/dev/null || true
     for cluster in "${!keepers[@]}"; do stop_cluster "$cluster"; done
-    [ -n "${KEEP:-}" ] || rm -rf "$work"
+}
+
+# Describes the fleet and its clusters, with the last lines of the logs.
+state() {
+    local kind home namespace pod
+    show() { printf '\n--- %s\n' "$*" && timeout 15 "$@" 2>&1; }
+    for kind in clusters placements revisions; do show qonnect get "$kind" --output wide; done
+    show qonnect get events | tail -n 40
+    for home in "$work"/*/var/log/node.log; do
+        home=${home%/var/log/node.log}
+        printf '\n====== %s\n' "${home##*/}"
+        [ -e "$home/ready" ] || tail -n 10 "$home.log" "$home"/var/log/*.log
+        # Only the first node of a cluster has an API server.
+        [[ -e $home/ready && -d $home/var/lib/etcd ]] || continue
+        export KUBECONFIG=$home/kubeconfig
+        show kubectl get nodes,pods,persistentvolumeclaims,leases --all-namespaces --output wide
+        show kubectl get events --all-namespaces --field-selector type=Warning --sort-by lastTimestamp | tail -n 25
+        for namespace in qonnect qonnect-system lamps; do
+            for pod in $(timeout 15 kubectl -n "$namespace" get pods --output name); do show kubectl -n "$namespace" logs "$pod" --tail=25; done
+        done
+    done
+    [ ! -s "$work/unexpected" ] || show cat "$work/unexpected"
 }
 
 # --------------------------------------------------------------------------------------------------------- network
@@ -109,12 +144,13 @@ make_images() {
 
 # Starts a cluster, and gives it all images in $work/images. Its kubeconfig is $work/NAME/kubeconfig.
 #   start_cluster NAME ADDRESS
+#   start_cluster NAME ADDRESS CLUSTER    starts only the node NAME-worker, as a further one of that cluster
 start_cluster() {
     local cluster=$work/$1 image
     rm -rf "$cluster" "$cluster.input"
     mkdir "$cluster"
     mkfifo "$cluster.input"
-    "$root/tests/real-clusters/cluster.sh" "$1" "$cluster" "$2/24" $$ "$work/pause.tar" "$work/nodes" \
+    "$root/tests/real-clusters/cluster.sh" "$1" "$cluster" "$2/24" $$ "$work/pause.tar" "$work/nodes" "${3:+$work/$3/kubeconfig}" \
         <"$cluster.input" >"$cluster.log" 2>&1 &
     keepers[$1]=$!
     # The cluster ends when its input does. This process holds it open as long as the script runs.
@@ -126,7 +162,7 @@ start_cluster() {
     done
 }
 
-# Ends a cluster as a power cut would.
+# Ends a cluster, or a further node, as a power cut would.
 stop_cluster() {
     kill "${holders[$1]}"
     wait "${keepers[$1]}" || true
@@ -181,7 +217,7 @@ CONF
 make_home() {
     export HOME=$work/person
     mkdir "$HOME"
-    unset XDG_CONFIG_HOME
+    unset XDG_CONFIG_HOME KUBECONFIG
     cat >"$HOME/.gitconfig" <<CONF
 [user]
     name = Operator
@@ -197,5 +233,6 @@ CONF
 run_shown() {
     sed --quiet "/^ *qonnect $1 /,/^\$/p" "$2" >"$work/shown.sh"
     grep --quiet "qonnect $1" "$work/shown.sh" || die "$(cat "$2")"
-    sh -e "$work/shown.sh"
+    # shellcheck source=/dev/null
+    . "$work/shown.sh"
 }

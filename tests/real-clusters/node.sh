@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# One node with its control plane: the first process in the namespaces that cluster.sh makes.
+# One node, with a control plane unless it joins another one: the first process in the namespaces that cluster.sh makes.
 #
-#   node.sh NAME HOME ADDRESS/BITS NODES
+#   node.sh NAME HOME ADDRESS/BITS NODES [JOIN]
 set -euo pipefail
 
-name=$1 home=$2 address=${3%/*} bits=${3#*/} nodes=$4
+name=$1 home=$2 address=${3%/*} bits=${3#*/} nodes=$4 join=${5:-}
 
 main() {
     # With /run and /var of its own the node keeps the usual paths, and sees no other node's containers or locks.
@@ -28,15 +28,16 @@ main() {
     # Without the module for bridges the kernel has no such setting, and no need of it.
     sysctl --quiet --ignore net.bridge.bridge-nf-call-iptables=1
 
+    [ -z "$join" ] || cp "$join" "$home/var/lib/kubernetes/kubeconfig"
     exec 3>"$home/kubeconfig" # Open before the mount hides its folder, should that lie in /var.
     mount --bind "$home/var" /var
     cd /var/lib/kubernetes
     export PATH=/run/programs:$PATH KUBECONFIG=/var/lib/kubernetes/kubeconfig
     containers
-    control_plane
+    [ -n "$join" ] || control_plane
     cat kubeconfig >&3
     workers
-    disks
+    [ -n "$join" ] || disks
     names
     wait
 }

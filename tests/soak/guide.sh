@@ -1,103 +1,31 @@
 #!/usr/bin/env bash
-# Does what the pages for new users say, on two real clusters: it takes each command out of the page, in the order of the page, and checks what the page
-# promises. Prints `first_fleet_minutes`, the time from an empty repository to the end of reconciler/docs/first-fleet.md without builds, and fails if that is
-# more than ten minutes.
+# Does what the pages for new users say, on two real clusters: it takes each command out of the page, in the order of the page, and checks what the command
+# prints and what the page promises. Prints `first_fleet_minutes`, the time from an empty repository to the end of reconciler/docs/first-fleet.md without
+# builds, and fails if that is more than ten minutes.
+#
+#   guide.sh [SCENARIO...]    the end of this file lists them; each runs after those that it needs
 #
 # Needs root, and the programs that `cargo build --release --workspace --bins` builds. To use others, set PROGRAMS to their folder.
 set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-# shellcheck source=tests/real-clusters/kit.sh
-. "$root/tests/real-clusters/kit.sh"
+# shellcheck source=tests/real-clusters/scenarios.sh
+. "$root/tests/real-clusters/scenarios.sh"
 
-# Everything that is awaited takes seconds on a quiet machine.
-patience=180
+declare -A has_run=()
 
-# ----------------------------------------------------------------------------------------------------------- pages
-
-open() {
-    page=$1
-    "$root/tests/page.py" "$root/reconciler/docs/$page" >"$work/page"
-    jq --raw-output '[.[] | select(.language == "sh") | .heading] | unique[]' "$work/page" >"$work/sections"
-}
-
-# Fails if the page has a section with commands that this test has neither followed nor left out.
-close() { [ ! -s "$work/sections" ] || die "$page: this test does not know \"$(cat "$work/sections")\""; }
-
-leave_out() {
-    grep --quiet --line-regexp --fixed-strings -- "$1" "$work/sections" || die "$page has no commands below \"$1\""
-    grep --invert-match --line-regexp --fixed-strings -- "$1" "$work/sections" >"$work/others" || true
-    mv "$work/others" "$work/sections"
-}
-
-# Runs all code blocks of a section.
-follow() {
-    local number count
-    leave_out "$1"
-    count=$(jq --arg heading "$1" 'map(select(.heading == $heading)) | length' "$work/page")
-    for number in $(seq "$count"); do block "$1" "$number"; done
-}
-
-# Runs one code block of a section, in the folder in which the last one has ended. What it prints is in $work/said.
-#
-# - A block of YAML becomes the file that its first line names.
-# - A line like `qonnect login …` stands for the command that the lines before it have printed.
-block() {
-    local text language name
-    text=$(jq --exit-status --raw-output --arg heading "$1" --argjson at "$2" 'map(select(.heading == $heading))[$at - 1].text' "$work/page") ||
-        die "$page has no block $2 below \"$1\""
-    language=$(jq --raw-output --arg heading "$1" --argjson at "$2" 'map(select(.heading == $heading))[$at - 1].language' "$work/page")
-    cd "$(cat "$work/folder")"
-    if [ "$language" = yaml ]; then
-        name=${text%%$'\n'*}
-        printf '%s\n' "$text" >"${name#\# }"
-        return
-    fi
-    # shellcheck disable=SC2016 # The other shell expands these variables.
-    {
-        printf '. "$root/tests/real-clusters/kit.sh"\n'
-        sed -E 's|^qonnect ([a-z]+) …$|run_shown \1 "$work/said"|' <<<"$text"
-        printf 'pwd >"$work/folder"\n'
-    } >"$work/block.sh"
-    if root=$root bash -e "$work/block.sh" >"$work/said" 2>&1; then
-        [ "${3:-}" != fails ] || die "$page, \"$1\": this should fail: $text"
-    else
-        [ "${3:-}" = fails ] || die "$page, \"$1\": $text"$'\n'"$(tail -n 40 "$work/said")"$'\n'"$(state)"
-    fi
+once() {
+    [ -z "${has_run[$1]:-}" ] || return 0
+    has_run[$1]=yes
+    "$1"
 }
 
 # -------------------------------------------------------------------------------------------------------- promises
 
-# Describes the fleet, for the message of a failure.
-state() {
-    local cluster
-    (
-        set +e
-        qonnect get clusters
-        qonnect get placements
-        qonnect get events | tail -n 20
-        for cluster in cloud-1 home; do
-            in_cluster "$cluster" get pods --all-namespaces
-            in_cluster "$cluster" -n qonnect-system logs deployment/qonnect-agent --tail=15
-        done
-    ) 2>&1
-}
-
-said() { grep --quiet --fixed-strings -- "$1" "$work/said" || die "$page: nothing prints \"$1\": $(cat "$work/said")"; }
-
-promise() { # WHAT COMMAND...
-    local end=$((SECONDS + patience))
-    until "${@:2}" >"$work/last.log" 2>&1; do
-        [ "$SECONDS" -lt "$end" ] || die "$page promises: $1"$'\n'"$(tail -n 20 "$work/last.log")"$'\n'"$(state)"
-        sleep 0.5
-    done
-    say "$1"
-}
-
 # Succeeds when the address that `qonnect address` prints leads to an application on this cluster.
 opens_from() { # APPLICATION CLUSTER
     local address
-    qonnect get placements "$1" | grep --extended-regexp "^$1 +[^ ]+ +$2 +Ready +-" || return 1
+    is_ready "$1" "$2" || return 1
     address=$(qonnect address "$1") || return 1
     curl --silent --show-error --fail --max-time 2 "$address" | grep "Hello from $2\|Welcome"
 }
@@ -113,46 +41,16 @@ runs_image() { # IMAGE
     done | grep --line-regexp --fixed-strings "docker.io/library/nginx:$1-alpine"
 }
 
-both_are_ready() { [ "$(qonnect get clusters | grep --count ' Ready ')" -eq 2 ]; }
-
-is_lost() { qonnect get clusters "$1" | grep Lost; }
-
-# ------------------------------------------------------------------------------------- what people do beside the pages
-
-connect() { cp "$work/$1/kubeconfig" "$HOME/.kube/config"; }
-
-# Gives the Service of the leads an external address, as the cloud or K3s does, and that address a name.
-balance_load() {
-    kubectl -n qonnect patch service qonnect --subresource status --type merge \
-        --patch '{"status": {"loadBalancer": {"ingress": [{"ip": "10.77.0.2"}]}}}' >/dev/null
-    name 10.77.0.2 leads.example.org
-}
-
-# Packs a web server under the name of the one in the pages, and the programs of QONNECT with the tag of the next version.
-make_more_images() {
-    local files=$work/web tag program
-    mkdir -p "$files/bin" "$files/usr/share/nginx/html"
-    cp "$(command -v busybox)" "$files/bin/busybox"
-    echo 'Welcome' >"$files/usr/share/nginx/html/index.html"
-    printf '#!/bin/busybox sh\nexec /bin/busybox httpd -f -p 80 -h /usr/share/nginx/html\n' >"$files/start"
-    chmod +x "$files/start"
-    for tag in 1.28 1.29; do
-        pack "$work/images/nginx-$tag.tar" "docker.io/library/nginx:$tag-alpine" "$files" 0:0 /start
-    done
-    for program in qonnect qonnect-agent; do
-        pack "$work/images/$program-2.tar" "registry.example.org/$program:2" "$work/$program" 65532:65532 "/usr/bin/$program"
-    done
+agent_image() { # CLUSTER
+    in_cluster "$1" -n qonnect-system get deployment qonnect-agent --output jsonpath='{.spec.template.spec.containers[0].image}'
 }
 
 # ---------------------------------------------------------------------------------------------------------- guides
 
-install() {
+installation() {
     open install.md
     leave_out '1. Build the programs' # They and their images exist.
     follow '2. Describe your fleet'
-    connect cloud-1
-    mkdir "$HOME/leads"
-    cp "$work/git.token" "$HOME/leads"
     leave_out '3. Install the leads'
     for number in 1 2 3; do block '3. Install the leads' "$number"; done
     say "the leads run"
@@ -165,16 +63,16 @@ install() {
     block '4. Add your clusters' 2
     say "home has joined"
     promise 'both clusters are Ready' both_are_ready
+    promise 'hello is Ready' is_ready hello '(cloud-1|home)'
     promise 'hello has an address' qonnect address hello
     follow '5. Look at your fleet'
-    said http://
     leave_out 'Leads on machines of any kind' # tests/integration runs leads on this machine.
 }
 
 first_fleet() {
+    local minutes
     open first-fleet.md
     follow 'Open the application'
-    said http://
     follow 'Prefer the cheaper cluster'
     promise 'home serves hello, because it is cheaper' opens_from hello home
     leave_out 'Empty a cluster, and use it again'
@@ -189,16 +87,19 @@ first_fleet() {
     follow 'Remove an application'
     promise 'hello is gone' eval 'has_no cloud-1 namespace hello && has_no home namespace hello'
     close
+    minutes=$(jq --null-input "($SECONDS - $begin) / 6 | ceil / 10")
+    printf 'first_fleet_minutes %s\n' "$minutes"
+    jq --null-input --exit-status "$minutes <= 10" >/dev/null || die "the first fleet takes longer than ten minutes"
 }
 
 ship() {
+    once first_fleet
     open ship.md
     follow 'Describe it'
     leave_out 'Push it'
     block 'Push it' 1
     promise 'home serves the shop' opens_from shop home
     block 'Push it' 2
-    said http://
     leave_out 'Release a new version'
     block 'Release a new version' 1
     promise 'the shop uses the new image' runs_image 1.29
@@ -208,6 +109,7 @@ ship() {
 }
 
 upgrade() {
+    once ship
     open upgrade.md
     leave_out 'The command and the images' # They exist.
     sed -i 's/tag: "1"/tag: "2"/; s/agent:1"/agent:2"/' "$HOME/leads/leads.yaml"
@@ -219,18 +121,45 @@ upgrade() {
     block 'The agents' 1
     say "the agents are upgraded"
     follow 'Check the result'
-    said home
-    in_cluster home -n qonnect-system get pods --output yaml | grep --quiet 'image: registry.example.org/qonnect-agent:2' || die "the agent is not new"
-    opens_from shop home >/dev/null || die "the shop has moved: $(state)"
-    cd "$HOME/my-fleet"
-    pwd >"$work/folder"
+    [ "$(agent_image home)" = registry.example.org/qonnect-agent:2 ] || die "the agent is not new"
+    opens_from shop home >/dev/null || die "the shop has moved"
+    go_to "$HOME/my-fleet"
     close
 }
 
+operator() {
+    connect cloud-1
+    commands "qonnect upgrade --image $(agent_image cloud-1) --trust lamps"
+    kubectl patch clusterrole qonnect-application --type json --patch "[{\"op\": \"add\", \"path\": \"/rules/-\", \"value\": $lamp_rule}]" >/dev/null
+    run_operator cloud-1
+}
+
+# A cluster whose certificate was revoked joins again, and keeps what it was granted.
+join_again() {
+    once operator
+    connect cloud-1
+    go_to "$HOME/my-fleet"
+    commands 'qonnect cluster revoke cloud-1'
+    promise 'the leads no longer hear cloud-1' cluster_is cloud-1 '(Suspect|Lost)'
+    commands $'qonnect cluster add cloud-1\nqonnect join …'
+    promise 'cloud-1 has joined again' cluster_is cloud-1 Ready
+    in_cluster cloud-1 delete mutatingwebhookconfiguration lamps >/dev/null
+    promise 'the agent still has the rights to bring the webhook back' kubectl get mutatingwebhookconfiguration lamps
+    promise 'the webhook refuses a lamp' refuses_a_lamp cloud-1
+    use_operator cellar cloud-1
+}
+
+restore() {
+    [ -z "${has_run[first_fleet]:-}" ] || once ship # Something has to run, and `hello` is gone.
+    promise 'all components are Ready' all_are_ready
+    lose_and_restore file
+}
+
 lost_cluster() {
+    once ship
     open lost-cluster.md
     stop_cluster home
-    promise 'home is lost' is_lost home
+    promise 'home is lost' cluster_is home Lost
     promise 'cloud-1 serves the shop' opens_from shop cloud-1
     follow 'When a cluster dies'
     leave_out 'If it does not come back'
@@ -238,17 +167,20 @@ lost_cluster() {
     start_cluster home 10.77.0.4
     connect home
     block 'If it does not come back' 2
-    promise 'a new cluster has taken its place' eval 'qonnect get clusters home | grep Ready'
+    promise 'a new cluster has taken its place' cluster_is home Ready
+    leave_out 'If the leads were on it' # `restore` follows it.
     close
 }
 
 leave() {
+    once ship
     open install.md
     qonnect drain cloud-1 --push >/dev/null
     promise 'home serves the shop' opens_from shop home
     qonnect uncordon cloud-1 --push >/dev/null
     local address
     address=$(qonnect address shop)
+    connect home
     leave_out Leave
     block Leave 1
     has_no home clusterrole qonnect-agent || die "the agent leaves its rights behind"
@@ -259,29 +191,18 @@ leave() {
 }
 
 main() {
-    make_more_images
-    start_git
-    start_cluster cloud-1 10.77.0.2
-    start_cluster home 10.77.0.3
-    say "the clusters are ready"
-    name_leads cloud-1 &
-    started+=($!)
-    make_home
-    mkdir "$HOME/.kube"
-    ln -s "$root" "$HOME/qonnect"
-    echo "$HOME" >"$work/folder"
-
-    local begin=$SECONDS minutes
-    install
-    first_fleet
-    minutes=$(jq --null-input "($SECONDS - $begin) / 6 | ceil / 10")
-    printf 'first_fleet_minutes %s\n' "$minutes"
-    jq --null-input --exit-status "$minutes <= 10" >/dev/null || die "the first fleet takes longer than ten minutes"
-    ship
-    upgrade
-    lost_cluster
-    leave
+    local program scenario
+    for program in qonnect qonnect-agent; do # The next version.
+        pack "$work/images/$program-2.tar" "registry.example.org/$program:2" "$work/$program" 65532:65532 "/usr/bin/$program"
+    done
+    prepare
+    begin=$SECONDS
+    installation
+    for scenario in "${scenarios[@]}"; do once "$scenario"; done
+    all_printed_as_expected
+    say "passed: ${scenarios[*]}"
 }
 
+choose 'first_fleet ship upgrade operator join_again restore lost_cluster leave' "$@"
 enter "$@"
 main
