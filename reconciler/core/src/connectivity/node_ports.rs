@@ -53,8 +53,6 @@ pub(crate) fn choose(input: &Input<'_>) -> Result<BTreeMap<String, NodePorts>, B
         let open = ports.values().flat_map(|port| port.old().into_iter().chain([port.number]));
         owners.extend(open.map(|number| (number, *name)));
     }
-    let reported = snapshot.clusters.values().flat_map(|state| &state.details.refused_node_ports);
-    let foreign: BTreeSet<u16> = reported.copied().collect();
     // Finding the taken ports reads all manifests, and most decisions need no new port.
     let mut taken = None;
     let (mut all, mut refused) = (BTreeMap::<String, NodePorts>::new(), BTreeMap::new());
@@ -67,14 +65,15 @@ pub(crate) fn choose(input: &Input<'_>) -> Result<BTreeMap<String, NodePorts>, B
                 refused.insert(name.clone(), message);
             }
         }
+        let foreign = foreign(input, name, source);
         for (port, fixed) in wanted(input, name, source) {
             let before = known.get(name).and_then(|known| known.get(&port)).copied();
             let old = before.map(|before| before.number);
             let kept = fixed.or(old.filter(|old| !foreign.contains(old)));
             let number = kept.map(Ok).unwrap_or_else(|| {
-                let in_use = owners.keys().chain(&foreign).copied().chain(written(revision));
+                let in_use = owners.keys().copied().chain(written(revision));
                 let taken = taken.get_or_insert_with(|| in_use.collect());
-                allocate(revision, name, taken).or_else(|reason| old.ok_or(reason))
+                allocate(revision, name, taken, &foreign).or_else(|reason| old.ok_or(reason))
             });
             match number {
                 Ok(number) => {
@@ -109,6 +108,15 @@ pub(crate) fn on_cluster(chosen: &NodePorts, refused: &BTreeSet<u16>) -> NodePor
     opened
 }
 
+/// Returns the node ports that others hold on the clusters that open those of an application. What other clusters report does not count.
+fn foreign(input: &Input<'_>, name: &str, source: &ApplicationSource) -> BTreeSet<u16> {
+    let exposing = source.application.spec.components.iter().filter(|one| one.expose.is_some());
+    let own = exposing.filter_map(|one| input.copies.get(name)?.get(&one.name)).flat_map(|copies| &copies.on);
+    let relays = own.clone().filter_map(|cluster| input.revision.clusters.get(cluster)?.spec.relay.as_ref());
+    let states = own.chain(relays).filter_map(|cluster| input.snapshot.clusters.get(cluster));
+    states.flat_map(|state| &state.details.refused_node_ports).copied().collect()
+}
+
 /// Returns the ports that need a node port, in the order in which they get one, with the numbers that users have fixed.
 fn wanted(input: &Input<'_>, name: &str, source: &ApplicationSource) -> Vec<(ServicePort, Option<u16>)> {
     // The parts of a divided component share their ports.
@@ -133,7 +141,12 @@ fn names(service: Service<'_>, relayed_to: Option<&str>) -> impl Iterator<Item =
 }
 
 /// Takes the first free node port that an application may use on all clusters, or says why there is none.
-fn allocate(revision: &Revision, application: &str, taken: &mut BTreeSet<u16>) -> Result<u16, String> {
+fn allocate(
+    revision: &Revision,
+    application: &str,
+    taken: &mut BTreeSet<u16>,
+    foreign: &BTreeSet<u16>,
+) -> Result<u16, String> {
     let (own, others): (Vec<_>, Vec<_>) =
         revision.tenants.values().partition(|tenant| tenant.has_application(application));
     let others: Vec<Ports> = others.iter().filter_map(|tenant| tenant.spec.node_ports).collect();
@@ -146,7 +159,7 @@ fn allocate(revision: &Revision, application: &str, taken: &mut BTreeSet<u16>) -
     }
     let mut allowed = (from..=to).filter(|port| !others.iter().any(|other| other.contains((*port).into())));
     allowed
-        .find(|port| taken.insert(*port))
+        .find(|port| !foreign.contains(port) && taken.insert(*port))
         .ok_or_else(|| format!("no node port from {from} to {to} is free"))
 }
 
