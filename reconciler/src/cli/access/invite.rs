@@ -41,12 +41,15 @@ pub(crate) struct Args {
     /// Name of that lead, if several share the file
     #[arg(long, value_name = "NAME", env = "QONNECT_NAME", requires = "config")]
     name: Option<String>,
+    /// Port at which others reach the leads, such as a node port [default: that of `listen` in the configuration]
+    #[arg(long, value_name = "PORT", env = "QONNECT_INVITE_PORT")]
+    public_port: Option<u16>,
     #[command(flatten)]
     connection: Connection,
 }
 
 pub(crate) fn run(args: Args) -> anyhow::Result<()> {
-    let Args { role, config, name, connection } = args;
+    let Args { role, config, name, public_port, connection } = args;
     let (invitation, leads) = match config {
         None => {
             let invited = connection.run(async |client| Ok(client.invite(&role).await?))?;
@@ -55,7 +58,7 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
         Some(path) => {
             let config = Config::read(Some(&path), Overrides { name, ..Overrides::default() })?;
             let given = connection.given();
-            let url = if given.is_empty() { public_url(&config) } else { given.join(",") };
+            let url = if given.is_empty() { public_url(&config, public_port) } else { given.join(",") };
             (by_authority(&config, &role)?, url)
         }
     };
@@ -94,11 +97,29 @@ fn by_authority(config: &Config, role: &str) -> anyhow::Result<Invitation> {
 }
 
 /// Returns the URL at which people reach the leads, or those of all leads with commas between them.
-fn public_url(config: &Config) -> String {
+fn public_url(config: &Config, port: Option<u16>) -> String {
+    let port = port.unwrap_or(config.listen.port());
     let own = config.peers.iter().find(|peer| peer.name == config.name);
     match (config.host_names.first(), own) {
-        (Some(host), _) => format!("https://{host}:{}", config.listen.port()),
+        (Some(host), _) => format!("https://{host}:{port}"),
         (None, Some(_)) => config.peers.iter().map(|peer| peer.api.as_str()).collect::<Vec<_>>().join(","),
-        (None, None) => format!("https://localhost:{}", config.listen.port()),
+        (None, None) => format!("https://localhost:{port}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_invitation_names_the_port_at_which_others_reach_the_leads() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("lead.yaml");
+        let text =
+            "{name: a, data: data, hostNames: [leads.example.org], repository: {url: 'file:///fleet.git'}}";
+        std::fs::write(&path, text).unwrap();
+        let config = Config::read(Some(&path), Overrides::default()).unwrap();
+        assert_eq!(public_url(&config, None), "https://leads.example.org:7480");
+        assert_eq!(public_url(&config, Some(30480)), "https://leads.example.org:30480");
     }
 }
