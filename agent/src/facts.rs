@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use qonnect_agent_core::external::node_address;
+use qonnect_agent_core::external::{internal_address, node_address};
 use qonnect_agent_core::facts::{self, Pod};
 use qonnect_agent_core::state::{PodTroubles, State};
 use qonnect_schema::api::NodeDetails;
@@ -27,6 +27,7 @@ struct KnownNode {
     details: NodeDetails,
     /// The address for callers from outside the cluster.
     address: Option<String>,
+    internal: Option<String>,
 }
 
 /// The highest number of nodes whose address is reported. Callers need one, and a second one while it fails.
@@ -57,8 +58,16 @@ impl Facts {
         }
         self.nodes.observe(event, |object| {
             let address = node_address(object).map(Into::into);
-            Some(KnownNode { node: facts::node(object), details: facts::details(object), address })
+            let internal = internal_address(object).map(Into::into);
+            Some(KnownNode { node: facts::node(object), details: facts::details(object), address, internal })
         })
+    }
+
+    /// Returns the internal addresses of the first nodes that are ready; none if [`Self::node_addresses`] are the same.
+    pub(crate) fn internal_addresses(&self) -> Vec<String> {
+        let ready = self.nodes.known.values().filter(|known| known.node.ready);
+        let all: Vec<String> = ready.filter_map(|known| known.internal.clone()).take(ADDRESSES_MAX).collect();
+        if all == self.node_addresses() { Vec::new() } else { all }
     }
 
     /// Returns the addresses of the first nodes that are ready.

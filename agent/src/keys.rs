@@ -1,11 +1,11 @@
 //! Gets certificates from the leads for the proxies that encrypt calls between clusters.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use qonnect_agent_core::state::Keys;
+use qonnect_agent_core::state::{Keys, WantedKeys};
 use qonnect_net::enrol::NewKey;
 use qonnect_net::retry::Backoff;
 use qonnect_schema::api::{ProxyCertificate, SigningRequest};
@@ -23,17 +23,18 @@ pub(crate) type Answer = (String, Result<Keys, String>);
 
 /// Keeps a certificate for each wanted application. Sends each new one, and why there is none when that changes. Ends with its receiver.
 pub(crate) async fn provide(
-    mut wanted: watch::Receiver<BTreeSet<String>>,
+    mut wanted: watch::Receiver<WantedKeys>,
     uplink: Arc<Uplink>,
     sender: mpsc::Sender<Answer>,
 ) {
     // When each certificate is due, or why there is none.
     let mut known: BTreeMap<String, Result<Timestamp, String>> = BTreeMap::new();
+    let mut applications = WantedKeys::new();
     let mut authorities = String::new();
     let mut backoff = Backoff::default();
     loop {
-        let applications = wanted.borrow_and_update().clone();
-        known.retain(|application, _| applications.contains(application));
+        let before = std::mem::replace(&mut applications, wanted.borrow_and_update().clone());
+        known.retain(|application, _| applications.get(application) == before.get(application));
         // Proxies have to trust a new authority before the first certificate that it signs.
         if known.values().any(Result::is_ok)
             && let Some(now) = uplink.authorities().await
@@ -41,7 +42,7 @@ pub(crate) async fn provide(
         {
             known.clear();
         }
-        for application in applications {
+        for application in applications.clone().into_keys() {
             if matches!(known.get(&application), Some(Ok(due)) if *due > Timestamp::now()) {
                 continue;
             }

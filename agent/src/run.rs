@@ -143,8 +143,8 @@ impl Agent {
                 Some(answer) = inputs.names.recv() => self.syncer.resolved(answer, &mut self.reporter),
                 Some(answer) = inputs.keys.recv() => self.syncer.issued(answer, &mut self.reporter),
                 Ok(()) = inputs.silent.changed() => {
-                    let nodes = inputs.silent.borrow_and_update().clone();
-                    self.syncer.are_silent(nodes);
+                    let silence = inputs.silent.borrow_and_update().clone();
+                    self.syncer.are_silent(silence, &mut self.reporter);
                 }
                 Some(event) = inputs.home.recv() => self.observe_home(&event),
                 Ok(()) = inputs.reconcile.changed() => self.reconcile_now(),

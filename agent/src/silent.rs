@@ -1,23 +1,26 @@
 //! Finds the nodes of other clusters that have stopped to answer. Calls would wait for them until a lead has noticed it too.
 //!
 //! Kubernetes also remembers each attempt to reach such a node for two minutes, and sends later connections there that happen to have the same port.
+//!
+//! Also finds the node ports that have never answered: a firewall may block them although their node answers, and the reverse.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;
 use std::io::ErrorKind;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::{StreamExt, stream};
+use qonnect_agent_core::state::Targets;
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use tracing::{info, warn};
 
 use crate::network::Network;
-use crate::uplink::{Uplink, replace_if_changed};
+use crate::uplink::Uplink;
 
 /// The time between two tries of a node.
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -36,24 +39,114 @@ const SILENT_MAX: Duration = Duration::from_secs(60);
 const PARALLEL: usize = 32;
 
 /// The ports to try, the best one first: a refused connection is an answer, and only a firewall gives none. Few clusters give the last node port to a
-/// Service, so that it refuses, which takes two small packets and leaves no message in the log of a server. The ports of components are left alone,
-/// because many programs complain of connections without a request.
+/// Service, so that it refuses, which takes two small packets and leaves no message in the log of a server. The ports of components are tried only until
+/// their first answer, because many programs complain of connections without a request.
 const PORTS: [u16; 3] = [32767, 10250, 443];
 
-/// Tries all wanted nodes four times a second, and sends those that are silent. Ends with its receiver.
+/// How long a node port may take to answer, and the time between two tries of one that never did.
+const PORT_TIMEOUT: Duration = Duration::from_secs(3);
+const PORT_INTERVAL: Duration = Duration::from_secs(5);
+/// After how many tries a node port counts as unanswered. They take half a minute, in which a new Service opens.
+const PORT_TRIES: u32 = 7;
+
+/// What does not answer on other clusters.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Silence {
+    /// The nodes that have stopped to answer.
+    pub(crate) nodes: BTreeSet<IpAddr>,
+    /// The node ports that have never answered.
+    pub(crate) ports: BTreeSet<SocketAddr>,
+}
+
+/// Tries the wanted nodes and their ports, and sends those that are silent. Ends with its receiver.
 pub(crate) async fn find_silent(
     network: Network,
-    mut wanted: watch::Receiver<BTreeSet<IpAddr>>,
+    wanted: watch::Receiver<Targets>,
     uplink: Arc<Uplink>,
-    sender: watch::Sender<BTreeSet<IpAddr>>,
+    sender: watch::Sender<Silence>,
 ) {
+    futures::join!(
+        try_nodes(network, wanted.clone(), &uplink, &sender),
+        try_ports(network, wanted, &uplink, &sender)
+    );
+}
+
+/// Tries each wanted node port until it has answered once.
+async fn try_ports(
+    network: Network,
+    mut wanted: watch::Receiver<Targets>,
+    uplink: &Uplink,
+    sender: &watch::Sender<Silence>,
+) {
+    let mut ports = Ports::default();
+    while !sender.is_closed() {
+        let mut targets = wanted.borrow_and_update().clone();
+        targets.retain(|address, _| network.allows(*address));
+        let pending = ports.pending(&targets);
+        let is_idle = pending.is_empty();
+        let tries = pending.into_iter().map(|target| async move {
+            (target, timeout(PORT_TIMEOUT, answers(target.ip(), target.port())).await.unwrap_or(false))
+        });
+        let results: Vec<_> = stream::iter(tries).buffer_unordered(PARALLEL).collect().await;
+        // If no lead answers either, the network of this cluster is broken.
+        let is_connected = uplink.silence().is_some_and(|silence| silence < 2 * PORT_INTERVAL);
+        let unanswered = ports.tried(results, is_connected);
+        sender.send_if_modified(|known| std::mem::replace(&mut known.ports, unanswered) != known.ports);
+        if !is_idle {
+            sleep(PORT_INTERVAL).await;
+        } else if wanted.changed().await.is_err() {
+            return;
+        }
+    }
+}
+
+/// The failed tries of each wanted node port; `None` once it has answered.
+#[derive(Debug, Default)]
+struct Ports(BTreeMap<SocketAddr, Option<u32>>);
+
+impl Ports {
+    /// Forgets all but the wanted ports, and returns those to try.
+    fn pending(&mut self, wanted: &Targets) -> Vec<SocketAddr> {
+        let all = wanted
+            .iter()
+            .flat_map(|(node, ports)| ports.iter().map(move |port| SocketAddr::new(*node, *port)));
+        self.0 = all.map(|target| (target, self.0.get(&target).copied().unwrap_or(Some(0)))).collect();
+        self.failed(0).collect()
+    }
+
+    /// Takes which ports have answered a try, and returns those that count as unanswered.
+    fn tried(&mut self, results: Vec<(SocketAddr, bool)>, is_connected: bool) -> BTreeSet<SocketAddr> {
+        for (target, has_answered) in results {
+            let failures = self.0.entry(target).or_default();
+            *failures =
+                failures.filter(|_| !has_answered).map(|count| count.saturating_add(is_connected.into()));
+        }
+        self.failed(PORT_TRIES).collect()
+    }
+
+    fn failed(&self, tries: u32) -> impl Iterator<Item = SocketAddr> {
+        let failed = self.0.iter().filter(move |(_, failures)| failures.is_some_and(|count| count >= tries));
+        failed.map(|(target, _)| *target)
+    }
+}
+
+/// Tries all wanted nodes four times a second.
+async fn try_nodes(
+    network: Network,
+    mut wanted: watch::Receiver<Targets>,
+    uplink: &Uplink,
+    sender: &watch::Sender<Silence>,
+) {
+    let send = |silent: BTreeSet<IpAddr>| {
+        sender.send_if_modified(|known| std::mem::replace(&mut known.nodes, silent) != known.nodes);
+    };
     let mut nodes: BTreeMap<IpAddr, Node> = BTreeMap::new();
     while !sender.is_closed() {
-        let mut addresses = wanted.borrow_and_update().clone();
+        let mut addresses: BTreeSet<IpAddr> = wanted.borrow_and_update().keys().copied().collect();
         addresses.retain(|address| network.allows(*address));
         nodes.retain(|address, _| addresses.contains(address));
         if addresses.is_empty() {
-            replace_if_changed(&sender, &BTreeSet::new());
+            send(BTreeSet::new());
             if wanted.changed().await.is_err() {
                 return;
             }
@@ -92,7 +185,7 @@ pub(crate) async fn find_silent(
             }
         }
         let silent = nodes.iter().filter(|(_, node)| node.is_silent()).map(|(address, _)| *address).collect();
-        replace_if_changed(&sender, &silent);
+        send(silent);
         sleep(INTERVAL.saturating_sub(began.elapsed())).await;
     }
 }
@@ -204,6 +297,21 @@ mod tests {
         assert_eq!(limit_after(0), LIMIT);
         assert_eq!(limit_after(200), LIMIT_MAX);
         assert_eq!(limit_after(1), LIMIT_MAX, "the next answer may be slow again");
+    }
+
+    #[test]
+    fn a_node_port_is_unanswered_after_many_tries_and_is_left_alone_after_its_first_answer() {
+        let target: SocketAddr = "10.0.0.1:30080".parse().unwrap();
+        let wanted = Targets::from([(target.ip(), [target.port()].into())]);
+        let mut ports = Ports::default();
+        let mut counts = |has_answered: bool, is_connected: bool| {
+            let results = ports.pending(&wanted).into_iter().map(|one| (one, has_answered)).collect();
+            ports.tried(results, is_connected).contains(&target)
+        };
+        assert!((0..2 * PORT_TRIES).all(|_| !counts(false, false)), "no network");
+        assert!((1..PORT_TRIES).all(|_| !counts(false, true)), "its Service may be new");
+        assert!(counts(false, true) && !counts(true, true));
+        assert!(ports.pending(&wanted).is_empty());
     }
 
     #[tokio::test]

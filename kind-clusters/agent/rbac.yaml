@@ -75,7 +75,7 @@ rules:
     resources: [listenersets]
     verbs: [get, list, watch, create, patch, delete]
   # The same by the Multi-Cluster Services API.
-  - apiGroups: [multicluster.x-k8s.io]
+  - apiGroups: [multicluster.x-k8s.io, networking.fleet.azure.com, net.gke.io]
     resources: [serviceexports]
     verbs: [get, list, watch, create, patch, delete]
   # `qonnect-agent check` looks whether the mesh is complete.
@@ -197,7 +197,7 @@ spec:
         apiVersions: ["*"]
         operations: [CREATE, UPDATE, DELETE]
         resources: [listenersets]
-      - apiGroups: [multicluster.x-k8s.io]
+      - apiGroups: [multicluster.x-k8s.io, networking.fleet.azure.com, net.gke.io]
         apiVersions: ["*"]
         operations: [CREATE, UPDATE, DELETE]
         resources: [serviceexports]

@@ -22,6 +22,7 @@ pub mod manifest;
 pub mod names;
 pub mod pointer;
 pub mod revision;
+pub mod routes;
 pub mod scheduling;
 pub mod scope;
 pub mod substitution;

@@ -151,7 +151,7 @@ impl World {
             certs
         });
         let sign = "exec openssl x509 -req -CA \"$0/ca.pem\" -CAkey \"$0/ca.key\" -days 1 -extfile /dev/fd/3 3<<END\n\
-                    subjectAltName = DNS:$QONNECT_DNS_NAME\nextendedKeyUsage = clientAuth, serverAuth\nEND\n";
+                    subjectAltName = DNS:$QONNECT_DNS_NAME${QONNECT_PROXY_NAME:+, DNS:$QONNECT_PROXY_NAME}\nextendedKeyUsage = clientAuth, serverAuth\nEND\n";
         self.authority =
             Some(json!({"certificate": folder.join("ca.pem"), "command": ["sh", "-c", sign, folder]}));
     }

@@ -42,6 +42,7 @@ async fn proxies_get_certificates_of_the_leads() {
         run("openssl", &["verify", "-CAfile", &file("ca.crt"), &file("tls.crt")]);
         let names = run("openssl", &["x509", "-noout", "-ext", "subjectAltName", "-in", &file("tls.crt")]);
         assert!(names.contains("DNS:bookinfo.application.qonnect.internal"), "{names}");
+        assert!(names.contains("DNS:0.") && names.contains(".proxy.qonnect.internal"), "{names}");
     }
     let checkout = &fleet.world.checkout;
     checkout.git(&["fetch", "--quiet", "origin", DEPLOY]);

@@ -24,11 +24,18 @@ pub(crate) fn addresses(id: &ObjectId, object: &Value) -> Vec<ExternalAddress> {
 /// Returns the address at which callers reach the node ports of a node: its public address, or else the one inside its
 /// network.
 pub fn node_address(node: &Value) -> Option<&str> {
-    let of_type = |wanted: &str| {
-        let mut all = items(&node["status"]["addresses"]);
-        all.find(|address| address["type"] == wanted)?["address"].as_str()
-    };
-    ["ExternalIP", "ExternalDNS", "InternalIP", "Hostname"].into_iter().find_map(of_type)
+    ["ExternalIP", "ExternalDNS", "InternalIP", "Hostname"]
+        .into_iter()
+        .find_map(|kind| address_of(node, kind))
+}
+
+/// Returns the address of a node inside its network.
+pub fn internal_address(node: &Value) -> Option<&str> {
+    address_of(node, "InternalIP")
+}
+
+fn address_of<'a>(node: &'a Value, kind: &str) -> Option<&'a str> {
+    items(&node["status"]["addresses"]).find(|address| address["type"] == kind)?["address"].as_str()
 }
 
 fn service(object: &Value) -> Vec<ExternalAddress> {
@@ -151,6 +158,7 @@ mod tests {
         assert_eq!(node_address(&node(&[&inside, &outside])), Some("203.0.113.7"));
         assert_eq!(node_address(&node(&[&address("Hostname", "n1"), &inside])), Some("10.0.0.1"));
         assert_eq!(node_address(&node(&[])), None);
+        assert_eq!(internal_address(&node(&[&outside, &inside])), Some("10.0.0.1"));
     }
 
     #[test]

@@ -18,8 +18,8 @@ use super::client::{Cluster, within};
 use super::error::Error;
 use super::failure::{ObjectFailure, failure};
 
-/// The API groups in which clusters serve ServiceExports: that of Kubernetes, and that of Azure.
-const EXPORTS: [&str; 2] = ["multicluster.x-k8s.io", "networking.fleet.azure.com"];
+/// The API groups in which clusters serve ServiceExports: those of Kubernetes, Azure and GKE.
+const EXPORTS: [&str; 3] = ["multicluster.x-k8s.io", "networking.fleet.azure.com", "net.gke.io"];
 
 /// Verbs on a resource.
 pub(crate) struct Right {

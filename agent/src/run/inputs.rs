@@ -1,12 +1,11 @@
 //! The inputs of the agent's loop that come from outside: watches, measurements, and requests of leads.
 
 use std::collections::BTreeSet;
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use jiff::Timestamp;
 use qonnect_agent_core::inventory;
-use qonnect_agent_core::state::{Lookup, Reply, Subject};
+use qonnect_agent_core::state::{Lookup, Reply, Subject, Targets, WantedKeys};
 use qonnect_schema::api::ReleaseHint;
 use qonnect_schema::documents::measured::Measured;
 use tokio::sync::{mpsc, watch};
@@ -19,7 +18,7 @@ use crate::keys;
 use crate::lookups::look_up;
 use crate::measuring::measure;
 use crate::names::{Answer, resolve};
-use crate::silent::find_silent;
+use crate::silent::{Silence, find_silent};
 use crate::uplink::Uplink;
 
 pub(super) struct Inputs {
@@ -36,8 +35,8 @@ pub(super) struct Inputs {
     pub(super) delete_claims: watch::Receiver<BTreeSet<String>>,
     /// The addresses of the host names that the release contains.
     pub(super) names: mpsc::Receiver<Answer>,
-    /// The nodes of other clusters that have stopped to answer.
-    pub(super) silent: watch::Receiver<BTreeSet<IpAddr>>,
+    /// The nodes of other clusters, and their ports, that do not answer.
+    pub(super) silent: watch::Receiver<Silence>,
     /// Certificates for the proxies of applications.
     pub(super) keys: mpsc::Receiver<keys::Answer>,
     pub(super) replies: mpsc::Receiver<(Subject, Reply)>,
@@ -46,8 +45,8 @@ pub(super) struct Inputs {
 /// What the agent wants to know for its release.
 pub(super) struct Questions {
     pub(super) names: watch::Receiver<BTreeSet<String>>,
-    pub(super) nodes: watch::Receiver<BTreeSet<IpAddr>>,
-    pub(super) proxies: watch::Receiver<BTreeSet<String>>,
+    pub(super) nodes: watch::Receiver<Targets>,
+    pub(super) proxies: watch::Receiver<WantedKeys>,
 }
 
 impl Inputs {
@@ -81,7 +80,7 @@ impl Inputs {
         tokio::spawn(resolve(cluster.network, names, answers));
         let (answers, keys) = mpsc::channel(EVENTS_MAX);
         tokio::spawn(keys::provide(proxies, uplink.clone(), answers));
-        let (silent_sender, silent) = watch::channel(BTreeSet::new());
+        let (silent_sender, silent) = watch::channel(Silence::default());
         if probes_nodes {
             tokio::spawn(find_silent(cluster.network, nodes, uplink.clone(), silent_sender));
         }

@@ -141,6 +141,7 @@ impl Reporter {
             events: Vec::new(),
             details: Details {
                 node_addresses: self.facts.node_addresses(),
+                internal_addresses: self.facts.internal_addresses(),
                 nodes: self.facts.node_details(),
                 measuring: self.facts.measured.is_none(),
                 ..state.details()

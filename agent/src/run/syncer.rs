@@ -1,12 +1,11 @@
 //! Brings the cluster to the release, one pass after the other, and knows when the next pass is due.
 
 use std::collections::BTreeSet;
-use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
-use qonnect_agent_core::state::SUSPEND;
+use qonnect_agent_core::state::{SUSPEND, Targets, WantedKeys};
 use qonnect_net::retry::Backoff;
 use qonnect_schema::api::EventSeverity;
 use tokio::sync::{Notify, watch};
@@ -22,6 +21,7 @@ use crate::keys;
 use crate::names::Answer;
 use crate::repository::{Fetched, Repository};
 use crate::shared::Shared;
+use crate::silent::Silence;
 use crate::sync::{PARALLEL, pass};
 use crate::uplink::{Uplink, replace_if_changed};
 
@@ -45,9 +45,9 @@ pub(super) struct Syncer {
     /// The host names that the release leads to.
     names: watch::Sender<BTreeSet<String>>,
     /// The nodes of other clusters that the release leads to.
-    nodes: watch::Sender<BTreeSet<IpAddr>>,
+    nodes: watch::Sender<Targets>,
     /// The applications whose proxies need a certificate.
-    proxies: watch::Sender<BTreeSet<String>>,
+    proxies: watch::Sender<WantedKeys>,
     /// Notified by a pass as soon as the cluster holds the release, before the inventory is written.
     pub(super) in_place: Arc<Notify>,
 }
@@ -243,8 +243,11 @@ impl Syncer {
         }
     }
 
-    /// Takes the nodes of other clusters that have stopped to answer.
-    pub(super) fn are_silent(&mut self, nodes: BTreeSet<IpAddr>) {
+    /// Takes the nodes of other clusters, and their ports, that do not answer.
+    pub(super) fn are_silent(&mut self, Silence { nodes, ports }: Silence, reporter: &mut Reporter) {
+        if self.shared.state().are_unanswered(ports) {
+            reporter.report_within(REPORT_AFTER);
+        }
         if self.shared.state().are_silent(nodes) {
             self.plan();
         }

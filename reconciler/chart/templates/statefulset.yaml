@@ -41,6 +41,8 @@ spec:
             - name: QONNECT_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - {name: NO_COLOR, value: "1"}
+            {{- $onNodes := and (eq .Values.service.type "NodePort") .Values.tls.hosts }}
+            - {name: QONNECT_INVITE_PORT, value: {{ and $onNodes .Values.service.nodePort | default .Values.service.port | int | quote }}}
             - {name: QONNECT_LOG_FORMAT, value: {{ .Values.logs.format }}}
             {{- with .Values.logs.level }}
             - {name: RUST_LOG, value: {{ . | quote }}}

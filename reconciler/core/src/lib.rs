@@ -26,7 +26,8 @@ pub mod review;
 mod text;
 pub mod ties;
 
-pub use connectivity::{addresses, node_ports};
+pub use connectivity::access::node_addresses;
+pub use connectivity::{addresses, broken, node_ports};
 
 #[cfg(test)]
 mod testing;

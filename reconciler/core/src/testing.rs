@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use qonnect_schema::api::{ComponentDetails, Details, KeptClaim, NodeDetails};
 use qonnect_schema::documents::application::{ApplicationSpec, Component, Objectives};
 use qonnect_schema::documents::cluster::{
-    ClaimLimits, DeclaredNode, EgressRates, Ingress, LatencyTable, NodeRates, Taint, TaintEffect,
+    ClaimLimits, DeclaredNode, EgressRates, Growth, Ingress, LatencyTable, NodeAddresses, NodeRates, Taint, TaintEffect,
 };
 use qonnect_schema::documents::external::ExternalAddress;
 use qonnect_schema::documents::measured::{Measured, Usage};
@@ -88,6 +88,7 @@ pub(crate) fn other_cluster() -> ClusterSpec {
         region: Some("elsewhere".into()),
         taints: vec![Taint { key: "broken".into(), value: None, effect: TaintEffect::NoExecute }],
         ingress: Some(Ingress { address: "192.0.2.1".into(), port: None }),
+        node_addresses: Some(NodeAddresses::Internal),
         outbound_only: true,
         relay: Some("b".into()),
         node_ports: Some(Ports { from: 31000, to: 31999 }),
@@ -190,6 +191,7 @@ pub(crate) fn details() -> Details {
         components: BTreeMap::from([("shop/web".into(), web)]),
         kept_claims: vec![KeptClaim { uid: "1".into(), ..KeptClaim::default() }],
         node_addresses: vec!["10.0.0.1".into()],
+        internal_addresses: vec!["10.1.0.1".into()],
         refused_node_ports: BTreeSet::from([30000]),
         nodes: Some(BTreeMap::from([("n1".into(), tainted)])),
     }

@@ -12,6 +12,7 @@ use qonnect_schema::api::{
     AgentDefaults, Invitation, Invite, ProxyCertificate, SignedCertificate, SigningRequest,
 };
 use qonnect_schema::documents::placement::ComponentPlacement;
+use qonnect_schema::routes::proxy_name;
 use sha2::{Digest as _, Sha256};
 
 use super::problem::{Body, HttpProblem};
@@ -95,11 +96,22 @@ pub(super) async fn sign(
 pub(super) async fn for_proxies(
     State(shared): State<Arc<Shared>>,
     Path((cluster, application)): Path<(String, String)>,
+    caller: Option<Extension<CertificateIdentity>>,
     Body(SigningRequest { request }): Body<SigningRequest>,
 ) -> Result<Json<ProxyCertificate>, HttpProblem> {
     let (authority, _) = enrolment(&shared)?;
     let requested = read_request(&request)?;
-    let placement = shared.knowledge().placements.get(&application).cloned();
+    // The certificate names the last revocation of the cluster, and proxies refuse any other. So this lead must not lag behind, and a
+    // caller that was revoked during its request must not get the new name.
+    shared.parts.consensus.linearizable().await?;
+    let knowledge = shared.knowledge();
+    if let Some(Extension(CertificateIdentity { identity: Some(owner), issued })) = caller
+        && knowledge.is_revoked(&owner.to_string(), issued)
+    {
+        return Err(refused(&format!("the certificate of `{owner}` is revoked")));
+    }
+    let revoked = knowledge.revoked.get(&Principal::Cluster(cluster.clone()).to_string()).copied();
+    let placement = knowledge.placements.get(&application).cloned();
     let revision = shared.require_revision()?;
     let has_relay_here = |name: &String| {
         let document = revision.clusters.get(name);
@@ -114,7 +126,8 @@ pub(super) async fn for_proxies(
         return Err(HttpProblem::not_found(message));
     }
     let owner = Principal::Application(application);
-    let certificate = authority.sign(&owner, requested).await.map_err(fault)?;
+    let name = proxy_name(&cluster, revoked);
+    let certificate = authority.sign_with(&owner, Some(name), requested).await.map_err(fault)?;
     let renew_at = renewal(authority, &owner);
     Ok(Json(ProxyCertificate { certificate, authorities: trusted(authority).await?, renew_at }))
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use qonnect_core::knowledge::Knowledge;
+use qonnect_core::node_addresses;
 use qonnect_schema::Cluster;
 use qonnect_schema::api::Neighbours;
 
@@ -33,7 +34,7 @@ pub(super) fn neighbours(
     let names = || fleet.keys().map(String::as_str);
     let following = names().filter(|name| *name > cluster).chain(names().filter(|name| *name < cluster));
     let address = |name: &str| {
-        let node = || knowledge.details.get(name)?.node_addresses.first();
+        let node = || node_addresses(fleet.get(name), knowledge.details.get(name)?).first();
         let (host, port) = match &fleet.get(name)?.spec.ingress {
             Some(ingress) => (&ingress.address, ingress.port.unwrap_or(PORT)),
             None => (node()?, PORT),

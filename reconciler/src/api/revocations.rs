@@ -24,10 +24,17 @@ pub(super) async fn revoke(
     State(shared): State<Arc<Shared>>,
     Body(Revoke { owner }): Body<Revoke>,
 ) -> Result<StatusCode, HttpProblem> {
-    if matches!(Principal::parse(&owner), None | Some(Principal::Application(_))) {
-        let message = format!(
+    let refusal = match Principal::parse(&owner) {
+        None => Some(format!(
             "`{owner}` has no certificates: expected `cluster/NAME`, `lead/NAME`, `reader`, `hook` or `admin`"
-        );
+        )),
+        Some(Principal::Application(_)) => Some(format!(
+            "nothing was revoked: the proxies of `{owner}` have a certificate for each cluster, which is revoked with that cluster; \
+             run `qonnect revoke cluster/NAME` for the one whose key was stolen, and let it join again"
+        )),
+        Some(_) => None,
+    };
+    if let Some(message) = refusal {
         return Err(HttpProblem::new(StatusCode::BAD_REQUEST, "BadOwner", message));
     }
     shared.propose(Change::Revoke { owner }).await?;

@@ -1,11 +1,12 @@
 //! Makes the lists for readers, from the Knowledge Base and the revision in effect.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use qonnect_core::knowledge::{Knowledge, Running};
 use qonnect_core::placement::CurrentMaintenance;
 use qonnect_core::ties::Ties;
-use qonnect_core::{addresses, audit, node_ports, placement};
+use qonnect_core::{addresses, audit, broken, node_ports, placement};
 use qonnect_schema::api::{
     AddressView, ApplicationView, ClusterView, Decision, Event, LeftClaim, NodeView, PlacementView,
     RevisionRecord, Sample, StateHash, TotalView,
@@ -71,7 +72,7 @@ pub(super) fn nodes(knowledge: &Knowledge, revision: Option<&Revision>) -> Vec<N
 
 pub(super) fn applications(knowledge: &Knowledge, revision: Option<&Revision>) -> Vec<ApplicationView> {
     let Some(revision) = revision else { return Vec::new() };
-    let statuses = statuses(knowledge);
+    let statuses = statuses(knowledge, Some(revision));
     let view = |(name, source): (&String, &std::sync::Arc<ApplicationSource>)| {
         let spec = &source.application.spec;
         let placement = knowledge.placements.get(name);
@@ -131,7 +132,7 @@ fn placements_with(
     revision: Option<&Revision>,
     reasons: fn(&ComponentPlacement) -> (Option<Score>, Vec<Candidate>),
 ) -> Vec<PlacementView> {
-    let statuses = statuses(knowledge);
+    let statuses = statuses(knowledge, revision);
     let mut views = Vec::new();
     for (application, placement) in &*knowledge.placements {
         let source = revision.and_then(|revision| revision.applications.get(application));
@@ -219,14 +220,19 @@ pub(super) fn events(knowledge: &Knowledge, _: Option<&Revision>) -> Vec<Event> 
 }
 
 /// The status of each component, by cluster, application and component.
-type Statuses<'a> = BTreeMap<(&'a str, &'a str, &'a str), &'a ComponentStatus>;
+type Statuses<'a> = BTreeMap<(&'a str, &'a str, &'a str), Cow<'a, ComponentStatus>>;
 
-fn statuses(knowledge: &Knowledge) -> Statuses<'_> {
+fn statuses<'a>(knowledge: &'a Knowledge, revision: Option<&Revision>) -> Statuses<'a> {
     let mut statuses = Statuses::new();
     for (cluster, state) in &*knowledge.clusters {
         for status in &state.components {
-            statuses.insert((cluster, &status.application, &status.component), status);
+            statuses.insert((cluster, &status.application, &status.component), Cow::Borrowed(status));
         }
+    }
+    for caller in revision.map(|revision| broken::callers(knowledge, revision)).unwrap_or_default() {
+        let ComponentStatus { application, component, .. } = caller.reported;
+        statuses
+            .insert((caller.cluster, application.as_str(), component.as_str()), Cow::Owned(caller.status()));
     }
     statuses
 }

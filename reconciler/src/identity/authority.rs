@@ -34,7 +34,8 @@ pub struct Authority {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<PathBuf>,
     /// A program that signs instead, with its arguments. It gets the signing request on its standard input. `QONNECT_OWNER` says whom the certificate
-    /// is for, `QONNECT_DNS_NAME` the only name that it must have, and `QONNECT_SECONDS` how long it is valid. It prints the certificate as PEM.
+    /// is for, `QONNECT_DNS_NAME` the name that it must have, and `QONNECT_SECONDS` how long it is valid. For proxies, `QONNECT_PROXY_NAME` is a
+    /// second DNS name, without which the certificate cannot be revoked. It prints the certificate as PEM.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub command: Vec<String>,
     /// How long certificates of clusters are valid. Agents renew them at half of that time.
@@ -99,7 +100,18 @@ impl Authority {
 
     /// Signs a certificate, and returns it as PEM.
     pub(crate) async fn sign(&self, owner: &Principal, requested: Requested) -> anyhow::Result<String> {
-        let request = CertificateRequest::from(owner.clone());
+        self.sign_with(owner, None, requested).await
+    }
+
+    /// Signs a certificate that also has `proxy_name`, which names the cluster of a proxy.
+    pub(crate) async fn sign_with(
+        &self,
+        owner: &Principal,
+        proxy_name: Option<String>,
+        requested: Requested,
+    ) -> anyhow::Result<String> {
+        let request =
+            CertificateRequest { owner: owner.clone(), hosts: proxy_name.iter().cloned().collect() };
         let validity = self.validity(owner);
         match &self.key {
             Some(key) => {
@@ -115,7 +127,7 @@ impl Authority {
                 tokio::task::spawn_blocking(sign).await.context("the lead is about to end")?
             }
             None => {
-                let certificate = run(&self.command, owner, validity, &requested.text).await?;
+                let certificate = run(&self.command, owner, proxy_name, validity, &requested.text).await?;
                 let der = CertificateDer::from_pem_slice(certificate.as_bytes())
                     .context("the command of `authority` has not printed a certificate")?;
                 let (signed, expected) = (names::read(&der), [owner.dns_name()]);
@@ -201,6 +213,7 @@ fn issuer(certificate: &Path, key: &Path) -> anyhow::Result<Issuer<'static, KeyP
 async fn run(
     command: &[String],
     owner: &Principal,
+    proxy_name: Option<String>,
     validity: Duration,
     request: &str,
 ) -> anyhow::Result<String> {
@@ -211,6 +224,7 @@ async fn run(
         .args(arguments)
         .env("QONNECT_OWNER", owner.to_string())
         .env("QONNECT_DNS_NAME", owner.dns_name())
+        .envs(proxy_name.map(|name| ("QONNECT_PROXY_NAME", name)))
         .env("QONNECT_SECONDS", validity.as_secs().to_string())
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

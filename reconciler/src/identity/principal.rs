@@ -110,7 +110,13 @@ mod tests {
         for text in ["", "cluster", "cluster/", "admin/", "admin/x", "tenant/x"] {
             assert_eq!(Principal::parse(text), None, "{text}");
         }
-        for name in ["admin", "x.admin.qonnect.internal", "cluster.qonnect.internal", "admin.example.org"] {
+        for name in [
+            "admin",
+            "x.admin.qonnect.internal",
+            "cluster.qonnect.internal",
+            "admin.example.org",
+            "0.fog.proxy.qonnect.internal",
+        ] {
             assert_eq!(Principal::from_dns_name(name), None, "{name}");
         }
     }

@@ -32,6 +32,9 @@ pub struct ClusterSpec {
     /// The address at which other clusters reach exposed components of this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ingress: Option<Ingress>,
+    /// Which addresses of its nodes other clusters call if there is no `ingress`. Default: `public`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node_addresses: Option<NodeAddresses>,
     /// Other clusters cannot connect to this one, for example because it is behind NAT. Components that others call do not run here, unless
     /// `colocate` keeps them together with their callers, or there is a `relay`. Default: `false`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -131,6 +134,16 @@ pub enum TaintEffect {
     NoSchedule,
     /// Places no such component here, and moves those that run here away.
     NoExecute,
+}
+
+/// The addresses at which other clusters call the nodes of a cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum NodeAddresses {
+    /// The `ExternalIP` of a node that has one, and else its `InternalIP`.
+    Public,
+    /// The `InternalIP`, for clusters that share a network.
+    Internal,
 }
 
 /// The address of the cluster for components on other clusters.

@@ -24,6 +24,9 @@ pub struct Details {
     /// The addresses of the first nodes that are ready, at which node ports answer: the public one, if a node has one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub node_addresses: Vec<String>,
+    /// The internal addresses of the first nodes that are ready. Empty if `nodeAddresses` are the same.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub internal_addresses: Vec<String>,
     /// The node ports that a Service of the fleet cannot have in this cluster, because others hold them.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub refused_node_ports: BTreeSet<u16>,
@@ -44,6 +47,11 @@ pub struct Details {
 }
 
 impl Details {
+    /// Returns the public and the internal addresses of the first nodes.
+    pub fn all_addresses(&self) -> BTreeSet<&String> {
+        self.node_addresses.iter().chain(&self.internal_addresses).collect()
+    }
+
     /// Returns whether a lead of version 2 would lose something that protects data or work.
     pub fn has_observations(&self) -> bool {
         self.observed.as_ref().is_some_and(|observed| !observed.is_empty())

@@ -45,6 +45,9 @@ pub struct SnapshotSpec {
     /// Present if too many clusters fell silent at once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub brake: Option<Brake>,
+    /// When clusters were revoked, by name. Proxies refuse their older certificates.
+    #[serde(default, skip_serializing_if = "crate::is_default")]
+    pub revoked: BTreeMap<String, Timestamp>,
 }
 
 /// The brake that freezes all moves because too many clusters fell silent at once. It is released when they answer,
@@ -171,7 +174,7 @@ pub struct ComponentStatus {
     /// The generation of the release that the objects were applied from.
     pub generation: u64,
     pub health: Health,
-    /// One word for programs, such as `ProgressDeadlineExceeded`. Empty when the component is Ready.
+    /// One word for programs, such as `ProgressDeadlineExceeded`. Empty when the component is Ready, except for `RouteBroken`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub reason: String,
     /// An explanation for users.

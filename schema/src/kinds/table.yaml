@@ -15,6 +15,7 @@
 - {kind: VolumeSnapshotContent.snapshot.storage.k8s.io, data: true}
 - {kind: ServiceExport.multicluster.x-k8s.io, data: false}
 - {kind: ServiceExport.networking.fleet.azure.com, data: false}
+- {kind: ServiceExport.net.gke.io, data: false}
 
 # Gateway API. A route has conditions for each of its parents. Controllers may leave those of a former parent behind.
 - kind: GatewayClass.gateway.networking.k8s.io

@@ -1,11 +1,13 @@
 //! Objects that lead to the host name of another cluster: EndpointSlices, and WorkloadEntries of Istio. They take only IP addresses, so the agent
 //! fills in those of the name.
 
-use core::net::IpAddr;
+use core::net::{IpAddr, SocketAddr};
 use std::collections::{BTreeMap, BTreeSet};
 
-use qonnect_schema::folder::Desired;
+use qonnect_schema::folder::{Desired, Owner};
 use qonnect_schema::layout::HOST;
+use qonnect_schema::manifest::items;
+use qonnect_schema::routes::ROUTE_BROKEN;
 use serde_json::{Value, json};
 
 use super::State;
@@ -16,12 +18,17 @@ use crate::prune::routes_elsewhere;
 /// How many addresses of a name are used. If one of them does not answer, connections to it fail, so more are no better.
 const ADDRESSES_MAX: usize = 3;
 
+/// The nodes of other clusters that calls lead to, each with one TCP port of each route.
+pub type Targets = BTreeMap<IpAddr, BTreeSet<u16>>;
+
 /// What the agent has found out about the nodes of other clusters.
 #[derive(Debug, Default)]
 pub(super) struct Hosts {
     names: BTreeMap<String, Known>,
     /// The nodes that have stopped to answer.
     silent: BTreeSet<IpAddr>,
+    /// The node ports that have never answered.
+    unanswered: BTreeSet<SocketAddr>,
 }
 
 /// The last addresses of a host name, and why the last attempt to resolve it failed.
@@ -38,13 +45,68 @@ impl State {
     }
 
     /// Returns the nodes of other clusters that calls lead to.
-    pub fn nodes_elsewhere(&self) -> BTreeSet<IpAddr> {
-        let slices = self.wanted_objects().filter(|desired| routes_elsewhere(&desired.owner, &desired.id));
-        let nodes = |slice: &Desired| {
-            let endpoints = slice.object()["endpoints"].take();
-            endpoints.as_array().into_iter().flatten().filter_map(node).collect::<Vec<_>>()
-        };
-        slices.flat_map(nodes).collect()
+    pub fn nodes_elsewhere(&self) -> Targets {
+        let mut targets = Targets::new();
+        for desired in self.wanted_objects().filter(|desired| routes_elsewhere(&desired.owner, &desired.id)) {
+            let slice = desired.object();
+            for node in items(&slice["endpoints"]).filter_map(node) {
+                targets.entry(node).or_default().extend(tcp_port(&slice));
+            }
+        }
+        targets
+    }
+
+    /// Takes the node ports that have never answered. Calls still go there, because only the agent may be blocked. Returns true if that is news.
+    pub fn are_unanswered(&mut self, ports: BTreeSet<SocketAddr>) -> bool {
+        if self.hosts.unanswered == ports {
+            return false;
+        }
+        let before = self.broken_routes();
+        self.hosts.unanswered = ports;
+        for (owner, message) in self.broken_routes() {
+            if !before.contains_key(&owner) {
+                self.notice(true, ROUTE_BROKEN, Owner::new(&owner.application, ""), message);
+            }
+        }
+        true
+    }
+
+    fn broken_routes(&self) -> BTreeMap<Owner, String> {
+        let mut slices: BTreeMap<&Owner, Vec<&Desired>> = BTreeMap::new();
+        for desired in self.wanted_objects().filter(|desired| routes_elsewhere(&desired.owner, &desired.id)) {
+            slices.entry(&desired.owner).or_default().push(desired);
+        }
+        slices
+            .into_iter()
+            .filter_map(|(owner, all)| Some((owner.clone(), self.broken_route(&all)?)))
+            .collect()
+    }
+
+    /// Describes the first route among these objects none of whose nodes has ever answered.
+    pub(super) fn broken_route(&self, objects: &[&Desired]) -> Option<String> {
+        if self.hosts.unanswered.is_empty() {
+            return None;
+        }
+        // A Service has one slice for each address family.
+        let mut routes: BTreeMap<String, Vec<SocketAddr>> = BTreeMap::new();
+        for desired in objects.iter().filter(|desired| routes_elsewhere(&desired.owner, &desired.id)) {
+            let slice = desired.object();
+            let service =
+                slice["metadata"]["labels"]["kubernetes.io/service-name"].as_str().unwrap_or_default();
+            let nodes = items(&slice["endpoints"]).filter_map(node);
+            for target in nodes.filter_map(|node| Some(SocketAddr::new(node, tcp_port(&slice)?))) {
+                routes.entry(service.into()).or_default().push(target);
+            }
+        }
+        let (service, targets) =
+            routes.into_iter().find(|(_, all)| all.iter().all(|one| self.hosts.unanswered.contains(one)))?;
+        let targets: Vec<String> = targets.iter().map(ToString::to_string).collect();
+        Some(format!(
+            "the Service {service} leads to {}, where the agent has never got an answer; open this port in the firewall, or set \
+             `nodeAddresses: internal` or `ingress` in the document of that cluster; if only the agent is blocked, set \
+             `measure: {{reachability: false}}` in its configuration",
+            targets.join(", ")
+        ))
     }
 
     /// Takes the addresses of a host name. Without an answer, the last ones stay. Returns true if objects have to be applied or reported.
@@ -155,6 +217,12 @@ impl State {
 
 fn node(endpoint: &Value) -> Option<IpAddr> {
     endpoint["addresses"][0].as_str()?.parse().ok()
+}
+
+/// Returns the first TCP port of an EndpointSlice.
+fn tcp_port(slice: &Value) -> Option<u16> {
+    let port = items(&slice["ports"]).find(|port| port["protocol"] == "TCP")?;
+    port["port"].as_u64()?.try_into().ok()
 }
 
 /// Returns the host name that an object leads to.

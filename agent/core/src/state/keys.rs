@@ -1,12 +1,13 @@
 //! Secrets with the keys of the proxies that encrypt calls between clusters. No release contains a key, so the agent fills them in.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use qonnect_schema::folder::Desired;
 use qonnect_schema::layout::{KEYS, digest};
+use qonnect_schema::routes::KEYS_AFTER;
 use serde_json::json;
 
 use super::State;
@@ -27,13 +28,19 @@ impl fmt::Debug for Keys {
     }
 }
 
+/// The applications whose proxies need a certificate, each with the last revocation of this cluster. Proxies refuse a certificate from before.
+pub type WantedKeys = BTreeMap<String, Option<String>>;
+
 /// By application: its newest certificate, and why the last attempt to get one failed.
 pub(super) type Issued = BTreeMap<String, (Option<Keys>, Option<String>)>;
 
 impl State {
     /// Returns the applications whose proxies need a certificate.
-    pub fn applications_with_keys(&self) -> BTreeSet<String> {
-        self.wanted_objects().filter_map(application).collect()
+    pub fn applications_with_keys(&self) -> WantedKeys {
+        let wanted = |desired: &Desired| {
+            Some((application(desired)?, annotation::get(&desired.object(), KEYS_AFTER).map(String::from)))
+        };
+        self.wanted_objects().filter_map(wanted).collect()
     }
 
     /// Takes a certificate, or why there is none. Returns true if objects have to be applied or reported.
@@ -52,7 +59,7 @@ impl State {
     /// Forgets the keys of applications that the release does not contain any more.
     pub(super) fn forget_keys(&mut self) {
         let wanted = self.applications_with_keys();
-        self.keys.retain(|application, _| wanted.contains(application));
+        self.keys.retain(|application, _| wanted.contains_key(application));
     }
 
     /// Fills in a Secret whose keys are known.

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use qonnect_schema::documents::snapshot::{ComponentStatus, Health};
 use qonnect_schema::folder::{Desired, Owner};
 use qonnect_schema::manifest::ObjectId;
+use qonnect_schema::routes::ROUTE_BROKEN;
 use qonnect_schema::volumes::is_claim;
 
 use super::State;
@@ -58,6 +59,9 @@ impl State {
                 assessment.message = format!("{}; {reason}: {message}", assessment.message);
             }
             _ => {}
+        }
+        if let Some(message) = self.broken_route(wanted).filter(|_| assessment.health == Health::Ready) {
+            assessment = Assessment { reason: ROUTE_BROKEN.into(), message, ..assessment };
         }
         ComponentStatus {
             application: owner.application.to_string(),

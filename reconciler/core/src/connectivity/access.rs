@@ -3,7 +3,8 @@
 use core::net::IpAddr;
 use std::collections::BTreeMap;
 
-use qonnect_schema::documents::cluster::ClusterSpec;
+use qonnect_schema::documents::cluster::{ClusterSpec, NodeAddresses};
+use qonnect_schema::documents::details::Details;
 use qonnect_schema::documents::fleet::Connectivity;
 use qonnect_schema::documents::snapshot::{ClusterState, ClusterStatus};
 use qonnect_schema::features::Feature;
@@ -27,6 +28,8 @@ pub(crate) struct Access {
     pub(crate) relay: Option<String>,
     /// The agents of this cluster and of its relay can both run proxies.
     pub(super) has_tunnel: bool,
+    /// The known addresses of its own nodes.
+    pub(super) own: Vec<IpAddr>,
 }
 
 /// What directs the callers on a cluster to the right copy of a component.
@@ -54,22 +57,25 @@ impl Access {
     pub(crate) fn of(revision: &Revision, snapshot: &SnapshotSpec, cluster: &str) -> Self {
         let calls = Via::of(revision, snapshot, cluster);
         let document = revision.clusters.get(cluster);
+        let details = snapshot.clusters.get(cluster).map(|state| &state.details);
+        let own = details.into_iter().flat_map(Details::all_addresses);
+        let own: Vec<IpAddr> = own.filter_map(|address| address.parse().ok()).collect();
         if let Some(closed) = document.filter(|cluster| cluster.spec.outbound_only) {
             let Some(relay) = relay(revision.fleet.connectivity, &revision.clusters, closed) else {
-                return Self { calls, ..Self::default() };
+                return Self { calls, own, ..Self::default() };
             };
             let of_relay = Self::of(revision, snapshot, relay.name());
             let has_tunnel = calls == Via::Proxy && of_relay.calls == Via::Proxy;
-            return Self { calls, relay: Some(relay.name().into()), has_tunnel, ..of_relay };
+            return Self { calls, relay: Some(relay.name().into()), has_tunnel, own, ..of_relay };
         }
         let ingress = document.and_then(|cluster| cluster.spec.ingress.as_ref());
         let nodes = match ingress.map(|ingress| &ingress.address) {
             Some(name) if name.parse::<IpAddr>().is_err() => Some(Nodes::Host(name.clone())),
             Some(address) => routable(std::slice::from_ref(address)),
-            None => snapshot.clusters.get(cluster).and_then(|state| routable(&state.details.node_addresses)),
+            None => details.and_then(|details| routable(node_addresses(document, details))),
         };
         let gateway = ingress.map_or(GATEWAY_PORTS.1, |ingress| ingress.port.unwrap_or(GATEWAY_PORTS.0));
-        Self { calls, nodes, gateway, relay: None, has_tunnel: false }
+        Self { calls, nodes, gateway, relay: None, has_tunnel: false, own }
     }
 }
 
@@ -84,6 +90,16 @@ impl Via {
             Connectivity::Tls if state.details.features.has(Feature::Keys) => Self::Proxy,
             Connectivity::Tls | Connectivity::Variables => Self::Variable,
         }
+    }
+}
+
+/// Returns the reported addresses that other clusters use for the nodes of a cluster.
+pub fn node_addresses<'a>(cluster: Option<&Cluster>, details: &'a Details) -> &'a [String] {
+    match cluster.and_then(|cluster| cluster.spec.node_addresses) {
+        Some(NodeAddresses::Internal) if !details.internal_addresses.is_empty() => {
+            &details.internal_addresses
+        }
+        Some(NodeAddresses::Internal | NodeAddresses::Public) | None => &details.node_addresses,
     }
 }
 

@@ -8,6 +8,7 @@
 
 pub(crate) mod access;
 pub mod addresses;
+pub mod broken;
 pub(crate) mod modes;
 pub mod node_ports;
 pub(crate) mod route;

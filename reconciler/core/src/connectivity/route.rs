@@ -1,5 +1,6 @@
 //! The entries of the table of routes.
 
+use core::net::IpAddr;
 use std::collections::BTreeMap;
 
 use qonnect_schema::documents::application::Component;
@@ -56,6 +57,8 @@ pub(super) struct Upstream<'a> {
     /// Callers use the relay to this cluster, which runs beside them. Kubernetes would not route them through its node port.
     pub(super) local_relay: Option<&'a str>,
     pub(super) local_copy: LocalCopy,
+    /// The nodes of the callers' cluster.
+    pub(super) own: &'a [IpAddr],
 }
 
 /// The copy of a component on the cluster of its callers.
@@ -68,8 +71,16 @@ pub(super) enum LocalCopy {
     Bypassed,
 }
 
-impl<'a> Upstream<'a> {
-    pub(super) fn nodes(self) -> Option<&'a Nodes> {
-        self.access?.nodes.as_ref()
+impl Upstream<'_> {
+    /// Returns the nodes that get the calls, without addresses that the callers' cluster has, too. If no other one is left, all stay: a router
+    /// may forward them.
+    pub(super) fn nodes(self) -> Option<Nodes> {
+        let mut nodes = self.access?.nodes.clone()?;
+        if let Nodes::Addresses(all) = &mut nodes
+            && all.iter().any(|address| !self.own.contains(address))
+        {
+            all.retain(|address| !self.own.contains(address));
+        }
+        Some(nodes)
     }
 }

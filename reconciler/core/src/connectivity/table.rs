@@ -150,7 +150,8 @@ impl<'a> Input<'a> {
             Some(copies) if copies.is_old(from) || via == Via::Proxy => LocalCopy::Bypassed,
             Some(_) => LocalCopy::Selected,
         };
-        Some(Upstream { cluster, access, local_relay, local_copy })
+        let own = self.access.get(from).map(|access| access.own.as_slice()).unwrap_or_default();
+        Some(Upstream { cluster, access, local_relay, local_copy, own })
     }
 
     /// Returns the address of a component. One that cannot be reached keeps the name of its Service, so that its callers can start.

@@ -4,6 +4,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
+use jiff::Timestamp;
 use qonnect_schema::api::ComponentDetails;
 use qonnect_schema::documents::fleet::Connectivity;
 use qonnect_schema::manifest::{Manifest, ObjectId, scale_target};
@@ -37,6 +38,8 @@ pub(super) struct Reported {
     node_ports: NodePorts,
     /// The node ports that others hold, for each cluster of the application.
     refused: BTreeMap<String, BTreeSet<u16>>,
+    /// The clusters that proxies refuse. Empty if the fleet has no proxies.
+    revoked: BTreeMap<String, Timestamp>,
 }
 
 impl Reported {
@@ -73,6 +76,10 @@ impl Reported {
             scaled: scaled.collect(),
             node_ports,
             refused: refused.collect(),
+            revoked: match input.revision.fleet.connectivity == Connectivity::Tls {
+                true => input.snapshot.revoked.clone(),
+                false => BTreeMap::new(),
+            },
             finished: input.snapshot.finished.get(application).cloned().unwrap_or_default(),
         }
     }
@@ -87,7 +94,11 @@ impl Reported {
 
     /// Returns the reported state that changes how all objects are rendered for a cluster.
     pub(super) fn on(&self, cluster: &str) -> Live {
-        Live { is_unguarded: self.unguarded.contains(cluster), ..Live::default() }
+        Live {
+            is_unguarded: self.unguarded.contains(cluster),
+            revoked: self.revoked.clone(),
+            ..Live::default()
+        }
     }
 
     /// Returns the reported state that changes how one component is rendered for one cluster.

@@ -28,6 +28,7 @@ mod live;
 mod lost;
 mod node_ports;
 mod refused;
+mod routes;
 mod shared;
 
 /// A fleet of two clusters that publishes each draft, as a lead does.

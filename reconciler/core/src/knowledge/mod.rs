@@ -177,6 +177,7 @@ impl Knowledge {
                 .collect(),
             placements: copies(&self.placements),
             finished: BTreeMap::clone(&self.finished),
+            revoked: self.revoked_clusters(),
             brake: self.brake.as_deref().cloned(),
         }
     }

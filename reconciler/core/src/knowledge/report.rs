@@ -10,6 +10,7 @@ use qonnect_schema::documents::snapshot::{ClusterState, ComponentStatus, Health,
 
 use super::{CommandResult, Knowledge};
 
+mod addresses;
 mod events;
 mod planning;
 mod receive;

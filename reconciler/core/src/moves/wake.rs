@@ -20,9 +20,17 @@ use crate::placement::{next_maintenance_change, patience_ends};
 /// Returns the next moment after the one of the snapshot at which the same documents and reports can lead to another
 /// decision.
 pub fn next_deadline(snapshot: &SnapshotSpec, revision: &Revision) -> Option<Timestamp> {
-    let SnapshotSpec { now, clusters, placements, index: _, finished: _, brake: _ } = snapshot;
-    let Revision { fleet, applications, signals, commit: _, time: _, clusters: _, tenants: _, held: _ } =
-        revision;
+    let SnapshotSpec { now, clusters, placements, index: _, finished: _, brake: _, revoked: _ } = snapshot;
+    let Revision {
+        fleet,
+        applications,
+        signals,
+        commit: _,
+        time: _,
+        clusters: documents,
+        tenants: _,
+        held: _,
+    } = revision;
 
     let of_components = placements.iter().flat_map(|(name, placement)| {
         let source = applications.get(name).map(|source| &**source);

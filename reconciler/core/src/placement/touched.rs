@@ -76,7 +76,8 @@ impl<'a> Input<'a> {
         let Revision { fleet, clusters, signals, applications, commit: _, time: _, tenants: _, held: _ } =
             revision;
         // The brake holds moves back, not plans.
-        let SnapshotSpec { now, clusters: states, placements, finished, index: _, brake: _ } = snapshot;
+        let SnapshotSpec { now, clusters: states, placements, finished, index: _, brake: _, revoked: _ } =
+            snapshot;
         Self {
             fleet,
             clusters,
@@ -192,6 +193,7 @@ fn location<'a>(
         tier: _,
         taints: _,
         ingress: _,
+        node_addresses: _,
         outbound_only: _,
         relay: _,
         processor: _,
@@ -264,6 +266,7 @@ fn condition(state: &ClusterState) -> (ClusterStatus, ReportedNodes<'_>, impl It
                 components: _,
                 kept_claims: _,
                 node_addresses: _,
+                internal_addresses: _,
                 refused_node_ports: _,
                 cluster_id: _,
                 measuring: _,

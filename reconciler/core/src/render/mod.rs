@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use jiff::Timestamp;
 use qonnect_schema::documents::application::{Component, MoveStrategy, OnLost};
 use qonnect_schema::layout::{LEASED, NAMESPACE, OWN_NAMESPACE, READY_WITHIN, RUNS_ONCE, SHARED, label};
 use qonnect_schema::manifest::{ObjectId, adopt_metadata};
@@ -36,8 +37,8 @@ pub(crate) struct Context<'a> {
 
 impl Context<'_> {
     fn site(&self) -> Site<'_> {
-        let Self { fleet, source, cluster, routes, .. } = self;
-        Site { fleet, source, cluster: cluster.name(), routes: &routes.routes }
+        let Self { fleet, source, cluster, routes, live, .. } = self;
+        Site { fleet, source, cluster: cluster.name(), routes: &routes.routes, revoked: &live.revoked }
     }
 }
 
@@ -54,6 +55,8 @@ pub struct Live {
     pub schedules: BTreeMap<String, Schedule>,
     /// The probes to add, by [`ObjectId::short`] of the workload.
     pub probes: BTreeMap<String, startup::Probe>,
+    /// The clusters whose older certificates the proxies refuse, with the time of their revocation.
+    pub revoked: BTreeMap<String, Timestamp>,
 }
 
 /// Returns the files of a component by name.

@@ -11,6 +11,9 @@ All leads refuse the certificates at once, and end open connections. Certificate
 later are valid. Tokens of `invite` and `cluster add` end, too. Those in the token file of the leads
 are not affected: delete their lines.
 
+With `connectivity: tls`, the proxies of all applications also refuse the calls of a revoked cluster.
+They restart for that.
+
 Examples:
   # Shut out the agent of a cluster whose key was stolen, then give it a new certificate
   qonnect revoke cluster/fog-1

@@ -53,7 +53,7 @@ fn a_service_export_has_the_version_that_the_cluster_serves() {
         "apiVersion": "multicluster.x-k8s.io/v1alpha1", "kind": "ServiceExport",
         "metadata": {"name": "web", "namespace": "shop"},
     });
-    for served in ["multicluster.x-k8s.io/v1beta1", "networking.fleet.azure.com/v1"] {
+    for served in ["multicluster.x-k8s.io/v1beta1", "networking.fleet.azure.com/v1", "net.gke.io/v1"] {
         let mut state = State::default().with_exports(Some(served.into()));
         state.adopt(release(1, vec![wanted("web", object.clone())], &[]));
         let apply = apply_one(&mut state, 0);
@@ -63,6 +63,36 @@ fn a_service_export_has_the_version_that_the_cluster_serves() {
             (served, served.split_once('/').unwrap().0)
         );
     }
+}
+
+#[test]
+fn a_route_is_reported_as_broken_and_stays_if_none_of_its_nodes_has_ever_answered() {
+    let labels = json!({"kubernetes.io/service-name": "db"});
+    let object = json!({
+        "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "addressType": "IPv4",
+        "metadata": {"name": "db", "namespace": "shop", "labels": labels},
+        "endpoints": [{"addresses": ["10.0.0.1"]}, {"addresses": ["10.0.0.2"]}],
+        "ports": [{"port": 30053, "protocol": "UDP"}, {"port": 30080, "protocol": "TCP"}],
+    });
+    let mut state = State::default();
+    state.adopt(release(1, vec![wanted(SERVICES, object)], &[]));
+    apply_all(&mut state, 1, 0);
+    let ports: [core::net::SocketAddr; 2] =
+        ["10.0.0.1:30080", "10.0.0.2:30080"].map(|it| it.parse().unwrap());
+    assert_eq!(state.nodes_elsewhere()[&ports[0].ip()], [30080].into());
+    state.take_notices();
+
+    assert!(state.are_unanswered([ports[0]].into()));
+    assert_eq!(status_of(&state, SERVICES).1, "");
+    assert!(state.are_unanswered(ports.into()) && !state.are_unanswered(ports.into()));
+    let (health, reason, message) = status_of(&state, SERVICES);
+    assert_eq!((health, reason.as_str()), (Health::Ready, "RouteBroken"));
+    assert!(message.starts_with("the Service db leads to 10.0.0.1:30080, 10.0.0.2:30080"), "{message}");
+    assert_eq!(state.take_notices().len(), 1);
+    assert!(apply_all(&mut state, 2, 0).is_empty(), "calls still go there");
+
+    assert!(state.are_unanswered([ports[1]].into()));
+    assert_eq!(status_of(&state, SERVICES).1, "");
 }
 
 #[test]
@@ -76,8 +106,8 @@ fn calls_avoid_a_node_while_it_is_silent() {
     let slice = wanted(SERVICES, object.clone());
     state.adopt(release(1, vec![slice.clone()], &[]));
     assert_eq!(apply_all(&mut state, 1, 0), ["db"]);
-    let nodes = ["10.0.0.1".parse().unwrap(), "10.0.0.2".parse().unwrap()];
-    assert_eq!(state.nodes_elsewhere(), nodes.into());
+    let nodes: [core::net::IpAddr; 2] = ["10.0.0.1".parse().unwrap(), "10.0.0.2".parse().unwrap()];
+    assert!(state.nodes_elsewhere().into_keys().eq(nodes));
     let ready = |state: &State| {
         let slice = state.release().unwrap().objects[0].object();
         [0, 1].map(|at| slice["endpoints"][at]["conditions"]["ready"].clone())

@@ -15,10 +15,19 @@ fn keys(number: u8) -> Keys {
 }
 
 #[test]
+fn a_revocation_of_the_cluster_asks_for_new_keys() {
+    let mut object = secret().object();
+    object["metadata"]["annotations"][qonnect_schema::routes::KEYS_AFTER] = "then".into();
+    let mut state = State::default();
+    state.adopt(release(1, vec![wanted("db", object)], &[]));
+    assert_eq!(state.applications_with_keys()["shop"].as_deref(), Some("then"));
+}
+
+#[test]
 fn a_secret_waits_for_its_certificate_and_follows_the_next_one() {
     let mut state = State::default();
     state.adopt(release(1, vec![secret()], &[]));
-    assert_eq!(state.applications_with_keys(), ["shop".to_owned()].into());
+    assert_eq!(state.applications_with_keys(), [("shop".to_owned(), None)].into());
     assert!(apply_all(&mut state, 1, 0).is_empty() && state.trials().is_empty());
     assert!(
         state.issued("shop", Err("no authority".into())) && !state.issued("shop", Err("no authority".into()))

@@ -72,7 +72,7 @@ pub(super) fn listener(service: Service<'_>) -> Value {
 
 /// Returns the objects that route the calls of a Service to the gateway of another cluster.
 pub(super) fn outbound(service: Service<'_>, to: Upstream<'_>) -> Vec<Value> {
-    let Some(Access { nodes: Some(nodes), gateway, .. }) = to.access else { return Vec::new() };
+    let Some((Access { gateway, .. }, nodes)) = to.access.zip(to.nodes()) else { return Vec::new() };
     let name = remote_name(service);
     let ports: Value = service.ports().map(|port| (entry_port(port), *gateway)).collect();
     let mut entry = json!({

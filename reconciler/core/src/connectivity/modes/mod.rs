@@ -3,6 +3,9 @@
 //! Callers get the same Service that the component brings when it moves to their cluster, so it keeps its cluster IP. Its selector is never
 //! removed: Kubernetes would then keep the addresses of pods that are gone.
 
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
 use qonnect_schema::FleetSpec;
 use qonnect_schema::documents::application::Component;
 use qonnect_schema::documents::fleet::Connectivity::{Exports, Istio, NodePorts, Tls, Variables};
@@ -29,6 +32,8 @@ pub(crate) struct Site<'a> {
     pub(crate) source: &'a ApplicationSource,
     pub(crate) cluster: &'a str,
     pub(crate) routes: &'a [Route<'a>],
+    /// When clusters were revoked last.
+    pub(crate) revoked: &'a BTreeMap<String, Timestamp>,
 }
 
 impl Site<'_> {
@@ -67,7 +72,7 @@ impl Site<'_> {
                 self.with_service(service, to, tls::outbound(service, ports, to, self))
             }
             (Hop::Outbound(to), NodePorts | Variables) => {
-                self.with_service(service, to, node_ports::slices(placed, ports, to.nodes()))
+                self.with_service(service, to, node_ports::slices(placed, ports, to.nodes().as_ref()))
             }
             (Hop::Relay { to }, _) => tls::relay(service, ports, to, self),
             (Hop::Tunnel { relay }, _) => tls::tunnel(service, ports[0].1, relay, self),

@@ -12,7 +12,7 @@ const SERVICE: &str = "clusters/a/shop/_services/service-db.yaml";
 const SLICE: &str = "clusters/a/shop/_services/endpointslice-db-qonnect.yaml";
 
 /// Returns a fleet in which `web` calls the exposed Service `db`, and whose agents have these features.
-fn calling(features: &Features) -> Fleet {
+pub(super) fn calling(features: &Features) -> Fleet {
     let mut fleet = Fleet::new();
     let source = Arc::make_mut(fleet.revision.applications.get_mut("shop").unwrap());
     source.application.spec.components[1].expose =

@@ -104,6 +104,15 @@ fn a_port_that_others_hold_on_a_cluster_is_replaced_and_the_old_one_stays_open_e
 }
 
 #[test]
+fn a_cluster_that_refuses_all_ports_takes_none_from_an_application_elsewhere() {
+    let mut fleet = exposing(None);
+    fleet.snapshot.clusters.entry("b".into()).or_default().details.refused_node_ports =
+        (30000..=32767).collect();
+    fleet.publish(SAME).unwrap();
+    assert_eq!(chosen(&fleet), ports([30000, 30001]));
+}
+
+#[test]
 fn the_default_range_counts_only_for_clusters_without_one() {
     let mut fleet = exposing(None);
     let low = Some(Ports { from: 20000, to: 22767 });

@@ -18,6 +18,7 @@ impl Knowledge {
             approved,
             proposal,
             finished,
+            revoked,
             clusters,
             details,
             // The leader changes these itself when it publishes, and plans again then if something still moves.
@@ -35,7 +36,6 @@ impl Knowledge {
             // These are for readers, or only for the state machine.
             level: _,
             latest: _,
-            revoked: _,
             invitations: _,
             waiting: _,
             delete_claims: _,
@@ -55,6 +55,7 @@ impl Knowledge {
             || *approved != planned_on.approved
             || *proposal != planned_on.proposal
             || *finished != planned_on.finished
+            || *revoked != planned_on.revoked
         {
             return true;
         }
@@ -108,6 +109,7 @@ fn inputs<'a>(knowledge: &'a Knowledge, cluster: &str) -> Option<impl PartialEq 
     let Details {
         features,
         node_addresses,
+        internal_addresses,
         refused_node_ports,
         nodes,
         observed,
@@ -118,7 +120,7 @@ fn inputs<'a>(knowledge: &'a Knowledge, cluster: &str) -> Option<impl PartialEq 
         cluster_id: _,
         measuring: _,
     } = &**knowledge.details.get(cluster)?;
-    Some((features, node_addresses, refused_node_ports, nodes, observed))
+    Some((features, node_addresses, internal_addresses, refused_node_ports, nodes, observed, offers, unstarted))
 }
 
 fn differs(old: &ClusterState, new: &ClusterState, is_moving: bool) -> bool {

@@ -37,6 +37,7 @@ impl Knowledge {
             }
         }
         self.drop_jobs_of_others(cluster, &mut report.details);
+        report.events.extend(self.shared_address_event(cluster, &report.details));
         report.events.extend(self.identity_event(cluster, &report.details));
         // Another lead may lack the observations, because it was of version 2 when they entered the log.
         let is_repeated = report.component_changes.is_none()
@@ -106,6 +107,7 @@ fn keep_unknown(details: &mut Details, known: &Details) {
     let Details {
         nodes,
         node_addresses,
+        internal_addresses,
         cluster_id,
         observed,
         features,
@@ -120,6 +122,7 @@ fn keep_unknown(details: &mut Details, known: &Details) {
     // The pods of a node that is not ready may still answer.
     if node_addresses.is_empty() {
         node_addresses.clone_from(&known.node_addresses);
+        internal_addresses.clone_from(&known.internal_addresses);
     }
     if cluster_id.is_none() {
         cluster_id.clone_from(&known.cluster_id);
@@ -221,6 +224,7 @@ mod tests {
             after.calls_for_plan(&before)
         };
         assert!(!decides(details()));
+        assert!(decides(Details { internal_addresses: vec!["10.0.0.2".into()], ..details() }));
         assert!(decides(Details { node_addresses: vec!["10.0.0.2".into()], ..details() }));
         assert!(decides(Details { features: Features::ours().without(Feature::Keys), ..details() }));
         assert!(decides(Details { refused_node_ports: [30000].into(), ..details() }));

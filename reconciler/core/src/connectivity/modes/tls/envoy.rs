@@ -1,9 +1,10 @@
 //! Writes the configuration of the proxies, which are Envoy.
 
 use qonnect_schema::documents::fleet::Proxies;
+use qonnect_schema::routes::{proxy_name, proxy_suffix};
 use serde_json::{Value, json};
 
-use super::{Address, FIRST_OF_RELAY, HEALTH, Kind, Listener, Proxy};
+use super::{Address, FIRST_OF_RELAY, HEALTH, Kind, Listener, Proxy, Site};
 
 const TYPES: &str = "type.googleapis.com/envoy.extensions";
 
@@ -21,13 +22,16 @@ const ATTEMPTS: u32 = 40;
 const BUFFER_BYTES: u32 = 32 << 10;
 
 /// Returns the configuration of a proxy.
-pub(super) fn configuration(
-    Proxy { name, kind, listeners }: &Proxy<'_>,
-    application: &str,
-    size: Option<Proxies>,
-) -> Value {
-    let mut envoy =
-        Envoy { application, size, listeners: Vec::new(), clusters: Vec::new(), extensions: Vec::new() };
+pub(super) fn configuration(Proxy { name, kind, listeners }: &Proxy<'_>, site: &Site<'_>) -> Value {
+    let application = site.source.application.name();
+    let mut envoy = Envoy {
+        application,
+        size: site.fleet.proxies,
+        refusal: refusal(site),
+        listeners: Vec::new(),
+        clusters: Vec::new(),
+        extensions: Vec::new(),
+    };
     if let Kind::In { relay: Some(relay) } = kind {
         envoy.answer_through(relay);
     } else {
@@ -36,9 +40,9 @@ pub(super) fn configuration(
     for Listener { port, name, to } in listeners {
         match kind {
             Kind::In { relay } => {
-                let mut chains = vec![encrypted(tcp_proxy(name, name))];
+                let mut chains = vec![envoy.encrypted(tcp_proxy(name, name))];
                 if relay.is_some() {
-                    let mut to_itself = encrypted(http("health", &[], Some(answers_ready())));
+                    let mut to_itself = envoy.encrypted(http("health", &[], Some(answers_ready())));
                     to_itself["filter_chain_match"] = json!({"server_names": [envoy.host("health")]});
                     chains.push(to_itself);
                 }
@@ -62,6 +66,7 @@ pub(super) fn configuration(
 struct Envoy<'a> {
     application: &'a str,
     size: Option<Proxies>,
+    refusal: Option<Value>,
     listeners: Vec<Value>,
     clusters: Vec<Value>,
     extensions: Vec<Value>,
@@ -71,6 +76,13 @@ impl Envoy<'_> {
     /// Returns a name for connections that end at a proxy.
     fn host(&self, purpose: &str) -> String {
         format!("{purpose}.{}", name_of(self.application))
+    }
+
+    /// Returns a filter chain that takes connections only from proxies of the application.
+    fn encrypted(&self, filter: Value) -> Value {
+        let transport = transport("DownstreamTlsContext", ("require_client_certificate", true.into()));
+        let filters: Vec<Value> = self.refusal.iter().cloned().chain([filter]).collect();
+        json!({"filters": filters, "transport_socket": transport})
     }
 
     fn listen(&mut self, name: &str, port: u64, filter: Value) {
@@ -152,6 +164,7 @@ impl Envoy<'_> {
                 "routes": [{"match": {"connect_matcher": {}}, "route": route}],
             }));
         }
+        let chain = self.encrypted(connects("tunnels", &hosts));
         self.listeners.push(json!({
             "name": "tunnels",
             "address": {"socket_address": {
@@ -160,7 +173,7 @@ impl Envoy<'_> {
                 "resolver_name": "envoy.resolvers.reverse_connection",
             }},
             "listener_filters_timeout": "0s",
-            "filter_chains": [encrypted(connects("tunnels", &hosts))],
+            "filter_chains": [chain],
         }));
         self.extensions.push(extension(
             "reverse_tunnel.downstream_socket_interface",
@@ -177,7 +190,7 @@ impl Envoy<'_> {
                 "@type": format!("{TYPES}.filters.network.reverse_tunnel.v3.ReverseTunnel"), "ping_interval": ALIVE,
             },
         });
-        let mut tunnel = encrypted(tunnel);
+        let mut tunnel = self.encrypted(tunnel);
         tunnel["filter_chain_match"] = json!({"server_names": [self.host("tunnel")]});
         for at in 0..ports {
             let name = format!("relay-{at}");
@@ -270,10 +283,28 @@ fn tcp_proxy(name: &str, to: &str) -> Value {
     })
 }
 
-/// Returns what takes connections only from proxies of the application.
-fn encrypted(filter: Value) -> Value {
-    let transport = transport("DownstreamTlsContext", ("require_client_certificate", true.into()));
-    json!({"filters": [filter], "transport_socket": transport})
+/// Returns a filter that closes connections whose certificate was issued to a cluster before its revocation; `None` without any revocation.
+///
+/// A list of the admitted clusters would have to reach all proxies before a caller moves, and would refuse certificates that name no cluster.
+fn refusal(site: &Site<'_>) -> Option<Value> {
+    if site.revoked.is_empty() {
+        return None;
+    }
+    let named = |how: &str, name: String| json!({"authenticated": {"principal_name": {how: name}}});
+    let revoked: Vec<Value> =
+        site.revoked.keys().map(|cluster| named("suffix", proxy_suffix(cluster))).collect();
+    let newer: Vec<Value> =
+        site.revoked.iter().map(|(cluster, at)| named("exact", proxy_name(cluster, Some(*at)))).collect();
+    let older =
+        json!({"and_ids": {"ids": [{"or_ids": {"ids": revoked}}, {"not_id": {"or_ids": {"ids": newer}}}]}});
+    Some(json!({
+        "name": "envoy.filters.network.rbac",
+        "typed_config": {
+            "@type": format!("{TYPES}.filters.network.rbac.v3.RBAC"),
+            "stat_prefix": "revoked",
+            "rules": {"action": "DENY", "policies": {"revoked": {"permissions": [{"any": true}], "principals": [older]}}},
+        },
+    }))
 }
 
 fn transport(kind: &str, more: (&str, Value)) -> Value {

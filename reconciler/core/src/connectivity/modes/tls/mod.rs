@@ -5,8 +5,8 @@
 //! Service `cart` → `cart-qonnect-out` → its EndpointSlice ═══▶ node port → `cart-qonnect-in` → pods
 //! ```
 //!
-//! The proxies only let in those of the same application, by certificates that the agents get from the leads. While the
-//! component is on another cluster, `cart` selects the pods of `cart-qonnect-out`, so callers go on to call `cart`.
+//! The proxies only let in those of the same application, by certificates that the agents get from the leads, and none of a revoked cluster.
+//! While the component is on another cluster, `cart` selects the pods of `cart-qonnect-out`, so callers go on to call `cart`.
 //!
 //! A cluster that others cannot connect to has a relay. There, a third proxy takes the calls of all clusters, and passes them on through connections
 //! that `cart-qonnect-in` has opened:
@@ -23,6 +23,7 @@ use qonnect_schema::documents::fleet::{Connectivity, FleetSpec, Proxies};
 use qonnect_schema::documents::node_ports::NodePort;
 use qonnect_schema::layout::{KEYS, digest};
 use qonnect_schema::revision::ApplicationSource;
+use qonnect_schema::routes::KEYS_AFTER;
 use serde_json::{Value, json};
 
 use super::{Site, node_ports};
@@ -121,7 +122,8 @@ pub(super) fn outbound(
         manifest(service.metadata(&name), json!({"ports": with_fields(&encrypted, &["port", "name"])}));
     let listeners = for_callers(&encrypted, |_, port| (&name, port.number()));
     let proxy = Proxy { name: &name, kind: Kind::Out, listeners };
-    [node_ports::slices(&remote, ports, to.nodes()), vec![remote], proxy.objects(service, site)].concat()
+    [node_ports::slices(&remote, ports, to.nodes().as_ref()), vec![remote], proxy.objects(service, site)]
+        .concat()
 }
 
 /// Returns the proxy that forwards the calls of a Service to the cluster `to`.
@@ -168,6 +170,14 @@ fn with_fields(ports: &[OpenPort<'_>], fields: &[&str]) -> Value {
     ports.map(|fields| fields.filter(|(_, value)| !value.is_null()).collect::<Value>()).collect()
 }
 
+/// Larger files are written without indentation, which is most of their size. A ConfigMap holds 1 MiB.
+const INDENTED_BYTES_MAX: usize = 256 << 10;
+
+fn text(json: &Value) -> String {
+    let indented = format!("{json:#}\n");
+    if indented.len() > INDENTED_BYTES_MAX { format!("{json}\n") } else { indented }
+}
+
 /// A host and a port.
 type Address<'a> = (&'a str, u64);
 
@@ -199,12 +209,15 @@ impl Proxy<'_> {
         let metadata = service.metadata(self.name);
         let mut keys = json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata});
         keys["metadata"]["annotations"] = json!({KEYS: application});
+        if let Some(revoked) = site.revoked.get(site.cluster) {
+            keys["metadata"]["annotations"][KEYS_AFTER] = revoked.to_string().into();
+        }
         let files = [
-            ("envoy.json", envoy::configuration(&self, application, site.fleet.proxies)),
+            ("envoy.json", envoy::configuration(&self, site)),
             ("certificate.json", envoy::certificate()),
             ("authority.json", envoy::authority(application)),
         ];
-        let files = BTreeMap::from(files.map(|(name, json)| (name, format!("{json:#}\n"))));
+        let files = BTreeMap::from(files.map(|(name, json)| (name, text(&json))));
         // The pods read it once.
         let version = digest(files.iter().map(|(name, text)| (*name, text.as_bytes())));
         vec![
