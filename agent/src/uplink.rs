@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
+use qonnect_agent_core::pacing::pause_after_failure;
 use qonnect_net::response;
 use qonnect_net::retry::{Backoff, jittered};
 use qonnect_schema::api::{
@@ -205,8 +206,8 @@ impl Uplink {
                         lock(&self.registration).incarnation = incarnation;
                         backoff.succeeded();
                     }
-                    // With a longer pause, the cluster could count as silent when the leads return.
-                    self.leads.back_off(backoff.failed().min(jittered(interval))).await;
+                    let pause = pause_after_failure(backoff.failed(), jittered(interval), start.elapsed());
+                    self.leads.back_off(pause).await;
                 }
             }
         }
