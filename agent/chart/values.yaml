@@ -45,9 +45,12 @@ applications:
   # -- Names of the applications that may [manage this cluster](../README.md#trust-an-application), such as `[cert-manager]`
   trusted: []
 
+# -- Number of agents, of which one acts and the others [stand by](../README.md#the-standby). `auto`: two, or one if the cluster has one node
+replicas: auto
+
 persistence:
-  # -- Keep the copy of the last release on a volume. Without it, a restarted agent waits until Git or a lead answers.
-  enabled: true
+  # -- Keep the copy of the last release on a volume instead of in a Secret, for very large releases. No agent stands by then.
+  enabled: false
   # -- Size of the volume
   size: 1Gi
   # -- Default: the default class of the cluster. New clusters of EKS have none.
@@ -83,7 +86,7 @@ metrics:
     # -- Labels by which your Prometheus selects the PrometheusRule
     labels: {}
 
-# -- Affinity of the pod
+# -- Affinity of the pods, besides their preference for different nodes
 affinity: {}
 # -- Labels of the nodes that may run the agent
 nodeSelector: {}

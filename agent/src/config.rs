@@ -44,6 +44,9 @@ pub struct Config {
     pub kubeconfig: Option<PathBuf>,
     /// The context of the kubeconfig, if not the current one.
     pub context: Option<String>,
+    /// The name of this agent among several of one cluster, such as that of its pod. They elect the one that acts, and keep the release in
+    /// the cluster. `None`: this is the only agent.
+    pub elect_as: Option<String>,
     /// How often to fetch from the repository while no lead answers.
     #[serde(default = "poll")]
     pub poll: Span,
@@ -167,6 +170,7 @@ pub struct Overrides {
     pub repository: Option<String>,
     pub leads: Vec<Url>,
     pub kubeconfig: Option<PathBuf>,
+    pub elect_as: Option<String>,
 }
 
 /// Reads and checks a configuration file. Relative paths in it are relative to its folder.
@@ -187,6 +191,9 @@ pub fn load(path: &Path, overrides: Overrides) -> Result<Config, Error> {
     }
     if overrides.kubeconfig.is_some() {
         config.kubeconfig = overrides.kubeconfig;
+    }
+    if overrides.elect_as.is_some() {
+        config.elect_as = overrides.elect_as;
     }
     config.check().map_err(|(field, why)| Error::Field { path: path.into(), field, why })?;
     Ok(config)
@@ -224,6 +231,9 @@ impl Config {
                 "cluster",
                 format!("`{}` is not a valid name of a cluster; use a-z, 0-9 and -", self.cluster),
             ));
+        }
+        if self.elect_as.as_deref() == Some("") {
+            return Err(("electAs", "it is empty; give each agent of the cluster a name of its own".into()));
         }
         if self.repository.token_file.is_some() && self.repository.ssh_key.is_some() {
             return Err(("repository", "tokenFile is for https and sshKey for ssh; leave one out".into()));

@@ -61,7 +61,7 @@ impl Disk {
         self.folder.join("repository.git")
     }
 
-    fn copy_path(&self) -> PathBuf {
+    pub(crate) fn copy_path(&self) -> PathBuf {
         self.folder.join("release.json")
     }
 
@@ -71,6 +71,19 @@ impl Disk {
 
     fn mark_path(&self) -> PathBuf {
         self.folder.join("mark.json")
+    }
+
+    fn incarnation_path(&self) -> PathBuf {
+        self.folder.join("incarnation.json")
+    }
+
+    /// Returns the incarnation with which an elected agent has last acted from this folder.
+    pub(crate) fn incarnation(&self) -> Option<u64> {
+        read(&self.incarnation_path()).ok()?
+    }
+
+    pub(crate) fn save_incarnation(&self, incarnation: u64) -> Result<(), Error> {
+        self.write(&self.incarnation_path(), &incarnation)
     }
 
     /// Returns the mark of the last release; the lowest mark if there is none.

@@ -36,6 +36,9 @@ struct Cli {
     /// The kubeconfig of the cluster; replaces `kubeconfig` of the file
     #[arg(long, value_name = "FILE", env = "QONNECT_AGENT_KUBECONFIG")]
     kubeconfig: Option<PathBuf>,
+    /// The name of this agent among several that elect the one that acts; replaces `electAs` of the file
+    #[arg(long, value_name = "NAME", env = "QONNECT_AGENT_ELECT_AS")]
+    elect_as: Option<String>,
     /// Write the log as JSON lines
     #[arg(long)]
     log_json: bool,
@@ -91,8 +94,13 @@ fn start(cli: Cli) -> anyhow::Result<ExitCode> {
         false => log.init(),
     }
     rustls::crypto::aws_lc_rs::default_provider().install_default().ok();
-    let overrides =
-        Overrides { data: cli.data, repository: cli.repository, leads: cli.lead, kubeconfig: cli.kubeconfig };
+    let overrides = Overrides {
+        data: cli.data,
+        repository: cli.repository,
+        leads: cli.lead,
+        kubeconfig: cli.kubeconfig,
+        elect_as: cli.elect_as,
+    };
     let config = load(&cli.config, overrides)?;
     // One thread is enough, because an agent mostly waits, and each thread costs memory.
     let runtime =

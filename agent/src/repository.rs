@@ -13,7 +13,7 @@ use qonnect_schema::documents::release::Mark;
 use qonnect_schema::folder::{Desired, Refusal, Verified, verify};
 use qonnect_schema::tree::Tree;
 use qonnect_schema::{folder, layout};
-use tokio::sync::{Mutex, mpsc, oneshot};
+use tokio::sync::{Mutex, Notify, mpsc, oneshot};
 use tracing::warn;
 
 use crate::config::Config;
@@ -93,6 +93,7 @@ pub(crate) fn check_commit(
 pub(crate) struct Repository {
     requests: mpsc::Sender<Request>,
     copy: DiskCopy,
+    new_copy: Arc<Notify>,
 }
 
 /// The mark of the release whose copy is on the disk. The lock is held while the next copy is written.
@@ -117,6 +118,8 @@ impl Repository {
         let (requests, mut inbox) = mpsc::channel::<Request>(1);
         let copy = DiskCopy::default();
         let mut reader = Reader { config, disk, mirror: None, copy: copy.clone(), previous: Vec::new() };
+        let new_copy = Arc::new(Notify::new());
+        let saved = new_copy.clone();
         let work = move || {
             while let Some(request) = inbox.blocking_recv() {
                 let (result, new_copy) = match reader.read(request.input, &request.accepted) {
@@ -131,16 +134,23 @@ impl Repository {
                     && save(&reader.disk, &folder)
                 {
                     *copy = Some(mark);
+                    saved.notify_one();
                 }
             }
         };
         std::thread::Builder::new().name("git".into()).spawn(work)?;
-        Ok(Self { requests, copy })
+        Ok(Self { requests, copy, new_copy })
     }
 
     /// Notes the release that the disk held when the agent started.
     pub(crate) async fn found(&self, release: Mark) {
         *self.copy.lock().await = Some(release);
+        self.new_copy.notify_one();
+    }
+
+    /// Waits until the disk holds a verified copy that the one caller has not heard of.
+    pub(crate) async fn new_copy(&self) {
+        self.new_copy.notified().await;
     }
 
     /// Waits until the copy of the last fetched release is written, but not forever.

@@ -1,19 +1,23 @@
 //! The agent's loop: fetches releases, applies them and reports, each when it is due.
 
 mod connect;
+mod election;
 mod fetcher;
 mod inputs;
 mod name;
 mod reporter;
+mod store;
 mod syncer;
 mod task;
 mod watches;
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::sync::Arc;
+use std::time::Duration;
 
-use anyhow::Context;
+use anyhow::{Context, anyhow};
 use qonnect_agent_core::state::{RECONCILE, SUSPEND};
-use qonnect_schema::api::{EventSeverity, Registration};
+use qonnect_schema::api::{EventSeverity, Registration, ReleaseFolder};
+use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 use tracing::{debug, info};
 
@@ -28,66 +32,94 @@ use crate::repository::Repository;
 use crate::shared::Shared;
 use crate::uplink::Uplink;
 use connect::connect;
+use election::{Candidate, Permit};
 use fetcher::Fetcher;
 use inputs::Inputs;
 use reporter::{REPORT_AFTER, Reporter};
+use store::Store;
 use syncer::Syncer;
 
 /// How long the loop sleeps when nothing is planned; inputs wake it at any time.
 const SLEEP_MAX: Duration = Duration::from_secs(60);
 
 /// Serves the cluster until `stop` completes.
-pub async fn run(mut config: Config, stop: impl Future<Output = ()>) -> anyhow::Result<()> {
+pub async fn run(config: Config, stop: impl Future<Output = ()>) -> anyhow::Result<()> {
     let disk = Disk::open(&config.data).context("the data folder")?;
-    let mark = disk.mark().context("the mark of the last release")?;
-    let incarnation =
-        SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as u64);
-    let registration = Registration {
-        incarnation,
-        agent_version: env!("CARGO_PKG_VERSION").into(),
-        kubernetes_version: String::new(),
-    };
-    let identity = Identity::configure(&mut config);
+    let metrics = Metrics::default();
+    let probes = Probes::start(config.probes, metrics.clone())?;
+    let candidate = Candidate::new(config.clone(), disk.clone());
     let serve = async {
-        let metrics = Metrics::default();
-        let probes = Probes::start(config.probes, metrics.clone())?;
         connect::refuse_other_name(&config, &disk).await?;
-        if let Some(mut identity) = identity {
-            identity.provide(&probes).await;
-            tokio::spawn(identity.renew());
+        tokio::select! {
+            biased;
+            () = candidate.compete(&probes) => {
+                Err(anyhow!("another agent has taken over this cluster; started again, this one stands by"))
+            }
+            ended = act(config.clone(), &disk, metrics, probes.clone(), candidate.permit()) => ended,
         }
-        let uplink = Uplink::new(&config, registration, mark.clone())?;
-        // Before the uplink starts, so that no hint is missed.
-        let hints = uplink.hints();
-        // Heartbeats begin before the API server answers: the workloads of a cluster run on without it.
-        tokio::spawn(uplink.clone().run());
-        let (cluster, state, known) = connect(&config, &uplink, &probes, &disk).await?;
-        let shared = Shared::new(state, metrics);
-        let repository = Repository::start(config.clone(), disk.clone())
-            .context("the system starts no thread for the repository")?;
-        let accepted = mark.stricter(known);
-        let mut agent = Agent {
-            fetcher: Fetcher::new(&config, repository.clone(), uplink.clone(), shared.clone(), accepted),
-            syncer: Syncer::new(cluster.clone(), shared.clone(), repository, uplink.clone()),
-            reporter: Reporter::new(uplink.clone(), shared.clone(), config.cluster),
-            shared,
-            probes,
-            reconcile_at: None,
-            trim_at: Some(Instant::now() + QUIET),
-        };
-        agent.restore(&disk).await?;
-        let questions = agent.syncer.questions();
-        let lookups = agent.reporter.lookups.subscribe();
-        agent.serve(Inputs::start(hints, config.measure, &cluster, &uplink, questions, lookups)).await;
-        Ok(())
     };
-    tokio::select! {
+    let ended: anyhow::Result<()> = tokio::select! {
         ended = serve => ended,
         () = stop => {
             info!("stopped");
             Ok(())
         }
+    };
+    candidate.resign().await;
+    ended
+}
+
+/// Waits until this agent is elected, and then acts for the cluster.
+async fn act(
+    mut config: Config,
+    disk: &Disk,
+    metrics: Metrics,
+    probes: Probes,
+    mut permit: Permit,
+) -> anyhow::Result<()> {
+    let mark = disk.mark().context("the mark of the last release")?;
+    let registration = Registration {
+        incarnation: permit.incarnation().await,
+        agent_version: env!("CARGO_PKG_VERSION").into(),
+        kubernetes_version: String::new(),
+    };
+    if let Some(mut identity) = Identity::configure(&mut config) {
+        identity.provide(&probes).await;
+        tokio::spawn(identity.renew());
     }
+    let uplink = Uplink::new(&config, registration, mark.clone())?;
+    // Before the uplink starts, so that no hint is missed.
+    let hints = uplink.hints();
+    // Heartbeats begin before the API server answers: the workloads of a cluster run on without it.
+    tokio::spawn(uplink.clone().run());
+    permit.granted().await;
+    let (cluster, state, known) = connect(&config, &uplink, &probes, disk).await?;
+    let shared = Shared::new(state, metrics);
+    let repository = Repository::start(config.clone(), disk.clone())
+        .context("the system starts no thread for the repository")?;
+    let store = config.elect_as.is_some().then(|| Arc::new(Store::new(cluster.clone(), known.clone())));
+    let (problems, not_stored) = mpsc::channel(1);
+    let mut stored = None;
+    if let Some(store) = &store {
+        stored = store.copy().await;
+        tokio::spawn(store.clone().mirror(repository.clone(), disk.clone(), permit.clone(), problems));
+    }
+    let accepted = mark.stricter(known);
+    let mut agent = Agent {
+        fetcher: Fetcher::new(&config, repository.clone(), uplink.clone(), shared.clone(), accepted),
+        syncer: Syncer::new(cluster.clone(), shared.clone(), repository, uplink.clone(), permit, store),
+        reporter: Reporter::new(uplink.clone(), shared.clone(), config.cluster),
+        shared,
+        probes,
+        not_stored,
+        reconcile_at: None,
+        trim_at: Some(Instant::now() + QUIET),
+    };
+    agent.restore(disk, stored).await?;
+    let questions = agent.syncer.questions();
+    let lookups = agent.reporter.lookups.subscribe();
+    agent.serve(Inputs::start(hints, config.measure, &cluster, &uplink, questions, lookups)).await;
+    Ok(())
 }
 
 struct Agent {
@@ -96,6 +128,8 @@ struct Agent {
     reporter: Reporter,
     shared: Shared,
     probes: Probes,
+    /// Why the cluster has no copy of the release.
+    not_stored: mpsc::Receiver<String>,
     /// The last value of the annotation [`RECONCILE`] on the agent's namespace.
     reconcile_at: Option<String>,
     /// When to return free memory to the system; every input puts it off.
@@ -103,9 +137,9 @@ struct Agent {
 }
 
 impl Agent {
-    /// Continues with the release from the copy on the disk.
-    async fn restore(&mut self, disk: &Disk) -> anyhow::Result<()> {
-        if let Some(release) = self.fetcher.restore(disk).await? {
+    /// Continues with the release from the copy on the disk, or from the one that is `stored` in the cluster.
+    async fn restore(&mut self, disk: &Disk, stored: Option<ReleaseFolder>) -> anyhow::Result<()> {
+        if let Some(release) = self.fetcher.restore(disk, stored).await? {
             self.syncer.adopt(release);
         }
         self.syncer.find_accounts().await;
@@ -146,6 +180,7 @@ impl Agent {
                     let silence = inputs.silent.borrow_and_update().clone();
                     self.syncer.are_silent(silence, &mut self.reporter);
                 }
+                Some(problem) = self.not_stored.recv() => self.reporter.not_stored(problem),
                 Some(event) = inputs.home.recv() => self.observe_home(&event),
                 Ok(()) = inputs.reconcile.changed() => self.reconcile_now(),
                 Ok(()) = inputs.delete_claims.changed() => {

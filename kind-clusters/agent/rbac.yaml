@@ -103,11 +103,25 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, list, watch, create, patch, update, delete]
-  # Its certificate, if it gets that itself.
+  # Its certificate, if it gets that itself, and the copy of its release.
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [qonnect-identity]
+    resourceNames: [qonnect-identity, qonnect-release]
     verbs: [get, patch]
+  # Several agents elect the one that acts. RBAC cannot limit `create` to a name.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [qonnect-agent]
+    verbs: [get, update]
+---
+# The agent keeps a copy of its release here. It may create no Secret itself.
+apiVersion: v1
+kind: Secret
+metadata: {name: qonnect-release, namespace: qonnect-system}
+type: Opaque
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -169,7 +183,7 @@ rules:
     resources: [externalsecrets, secretstores]
     verbs: [create, patch, update, delete]
 ---
-# RBAC cannot say "only in namespaces that the agent has made", and this policy does.
+# RBAC cannot say "only in namespaces that the agent has made" or "not below this pod security", and this policy does.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: qonnect-agent}
@@ -214,9 +228,29 @@ spec:
       expression: >-
         ('app.kubernetes.io/managed-by' in variables.labels && variables.labels['app.kubernetes.io/managed-by'] == 'qonnect')
         || (request.resource.resource != 'namespaces' && 'qonnect.io/allowed' in variables.labels && variables.labels['qonnect.io/allowed'] == 'true')
+    # `podSecurity` of the agent's configuration. The chart, `qonnect join` and `qonnect upgrade` fill it in.
+    - name: floor
+      expression: "'baseline'"
+    - name: ranks
+      expression: "{'privileged': 0, 'baseline': 1, 'restricted': 2}"
+    - name: enforce
+      expression: "'pod-security.kubernetes.io/enforce'"
+    - name: levelBefore
+      expression: "variables.enforce in variables.labels ? variables.labels[variables.enforce] : 'privileged'"
+    - name: level
+      expression: >-
+        has(object.metadata.labels) && variables.enforce in object.metadata.labels ? object.metadata.labels[variables.enforce] : 'privileged'
   validations:
     - expression: "variables.isOurs || (request.resource.resource == 'namespaces' && request.operation == 'CREATE')"
       message: the agent changes only the namespaces that it has made, or that a person has labelled with qonnect.io/allowed=true
+    # A namespace may stay below the floor. The user `qonnect:trusted` lowers those of trusted applications.
+    - expression: >-
+        request.resource.resource != 'namespaces' || request.operation == 'DELETE'
+        || variables.ranks[variables.level] >= variables.ranks[variables.floor]
+        || (request.operation == 'UPDATE' && variables.ranks[variables.level] >= variables.ranks[variables.levelBefore])
+      message: >-
+        the agent may not lower the pod security of a namespace below the variable `floor` of this policy; after a change of the agent's
+        podSecurity, run `qonnect upgrade` or change the variable
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -8,7 +8,13 @@ securityContext:
   {{- $before := dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 "fsGroupChangePolicy" "OnRootMismatch"
     "seccompProfile" (dict "type" "RuntimeDefault") }}
   {{- .Values.podSecurityContext | default $before | toYaml | nindent 2 }}
-{{- range $field := list "imagePullSecrets" "affinity" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- /* A rule that is only preferred leaves no pod Pending. */}}
+{{- $agents := dict "matchLabels" (include "qonnect-agent.selector" . | fromYaml) }}
+{{- $apart := dict "weight" 100 "podAffinityTerm" (dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $agents) }}
+{{- $affinity := dict "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list $apart)) }}
+affinity:
+  {{- mergeOverwrite $affinity (.Values.affinity | default dict | deepCopy) | toYaml | nindent 2 }}
+{{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
 {{- with index $.Values $field }}
 {{ dict $field . | toYaml }}
 {{- end }}
@@ -21,6 +27,7 @@ imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- $level := .Values.logs.level | empty | ternary list (list (dict "name" "RUST_LOG" "value" .Values.logs.level)) }}
 env:
   - {name: NO_COLOR, value: "1"}
+  - {name: QONNECT_POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
   {{- with concat $level .Values.extraEnv }}
   {{- toYaml . | nindent 2 }}
   {{- end }}

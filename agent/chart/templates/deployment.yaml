@@ -26,8 +26,15 @@ kind: Deployment
 metadata:
   {{- include "qonnect-agent.metadata" (dict "root" . "name" $name) | nindent 2 }}
 spec:
+  {{- $replicas := .Values.replicas | default "auto" | toString }}
+  {{- if ne $replicas "auto" }}
+  replicas: {{ $replicas }}
+  {{- else if or .Values.persistence.enabled (eq (lookup "v1" "Node" "" "" | dig "items" list | len) 1) }}
   replicas: 1
-  # Two agents would wait for the same volume.
+  {{- else }}
+  replicas: 2
+  {{- end }}
+  # The agents before may take no part in the election, or hold the volume.
   strategy: {type: Recreate}
   selector:
     matchLabels:
@@ -51,6 +58,9 @@ spec:
           {{- include "qonnect-agent.container" . | nindent 10 }}
           args:
             - --config=/etc/qonnect/agent.yaml
+            {{- if not .Values.persistence.enabled }}
+            - --elect-as=$(QONNECT_POD)
+            {{- end }}
             {{- if eq .Values.logs.format "json" }}
             - --log-json
             {{- end }}

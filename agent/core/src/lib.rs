@@ -24,6 +24,10 @@ pub mod pod_security;
 pub mod prune;
 pub mod spelling;
 
+// Which agent acts, and when it calls the leads.
+pub mod election;
+pub mod pacing;
+
 // Reports.
 pub mod external;
 pub mod facts;

@@ -44,6 +44,12 @@ impl Floor {
         }
     }
 
+    /// Returns whether the manifest of a namespace uses the trust in its application to go below the floor.
+    pub fn is_lowered_by(&self, application: &str, manifest: &Value) -> bool {
+        let levels = named(manifest).zip(self.level);
+        self.trusted.contains(application) && levels.is_some_and(|(asked, floor)| asked < floor)
+    }
+
     /// Returns a warning if a namespace is below the floor, or if the floor has overruled its manifest.
     pub fn warning(&self, application: &str, manifest: &Value, live: &Value) -> Option<String> {
         let floor = self.level.filter(|_| !self.trusted.contains(application))?;

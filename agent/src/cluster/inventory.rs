@@ -19,7 +19,7 @@ const LABEL: &str = "qonnect.io/inventory";
 const MARK: &str = "mark";
 
 impl Cluster {
-    /// Loads the inventory, and the mark of the last release that was applied completely.
+    /// Loads the inventory, and the mark of the last release: the last complete one, or the last that elected agents began to apply.
     ///
     /// An incomplete response is an error, because the agent must not take its inventory for empty.
     pub(crate) async fn load_inventory(&self) -> Result<(Inventory, Mark), Error> {

@@ -5,6 +5,7 @@ mod apply;
 mod client;
 mod connection;
 mod delete;
+mod election;
 mod error;
 mod failure;
 mod granted;
@@ -23,6 +24,7 @@ mod watch;
 
 pub(crate) use apply::Outcome;
 pub(crate) use client::Cluster;
+pub(crate) use election::LeaseError;
 pub(crate) use error::Error;
 pub(crate) use failure::ObjectFailure;
 pub(crate) use rights::{DryRun, ManagedKind, Right};

@@ -35,7 +35,7 @@ pub(super) async fn refuse_other_name(config: &Config, disk: &Disk) -> Result<()
 }
 
 /// Connects to the API server and loads the inventory, and retries until both succeed. Returns the cluster, the state
-/// with its inventory, and the mark of the last release that was applied completely.
+/// with its inventory, and the mark of the last release.
 pub(super) async fn connect(
     config: &Config,
     uplink: &Uplink,

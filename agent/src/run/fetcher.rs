@@ -1,5 +1,5 @@
-//! Gets the releases of the cluster: at the start from the copy on the disk, then from the lead that announces them, or
-//! from Git.
+//! Gets the releases of the cluster: at the start from the copy on the disk or in the cluster, then from the lead that
+//! announces them, or from Git.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -82,8 +82,13 @@ impl Fetcher {
         self.error.as_ref()
     }
 
-    /// Returns the release from the copy on the disk, so that the agent can start while Git and the leads are unreachable.
-    pub(super) async fn restore(&mut self, disk: &Disk) -> anyhow::Result<Option<Fetched>> {
+    /// Returns the release from the copy on the disk, or else from `stored`, so that the agent can start while Git and the leads are
+    /// unreachable.
+    pub(super) async fn restore(
+        &mut self,
+        disk: &Disk,
+        stored: Option<ReleaseFolder>,
+    ) -> anyhow::Result<Option<Fetched>> {
         if let Some(previous) = disk.copy_before().context("the copy of the release before the last")? {
             self.remember(&previous);
         }
@@ -96,6 +101,15 @@ impl Fetcher {
                 Err(refusal) => {
                     warn!(%refusal, "the copy on the disk is not used");
                     self.remember(&copy);
+                }
+            }
+        }
+        if let Some(stored) = stored {
+            match self.repository.take(stored.clone(), self.accepted.clone()).await {
+                Ok(fetched) => return Ok(Some(self.accept(fetched))),
+                Err(error) => {
+                    warn!(%error, "the copy in the cluster is not used");
+                    self.remember(&stored);
                 }
             }
         }

@@ -12,7 +12,7 @@ use qonnect_schema::documents::release::Mark;
 use qonnect_schema::documents::snapshot::AppliedRelease;
 use tokio::sync::watch;
 use tokio::time::Instant;
-use tracing::debug;
+use tracing::{debug, warn};
 
 use crate::cluster::WatchEvent;
 use crate::facts::Facts;
@@ -35,6 +35,8 @@ pub(super) struct Reporter {
     pub(super) lookups: watch::Sender<BTreeSet<Lookup>>,
     /// A lookup has brought news since the last report.
     has_replies: bool,
+    /// An event waits that no change of the report would carry.
+    has_event: bool,
     /// The newest release that was applied without an error.
     applied: Option<AppliedRelease>,
     /// The last report, without its number and its events.
@@ -51,6 +53,7 @@ impl Reporter {
             facts: Facts::default(),
             lookups: watch::Sender::default(),
             has_replies: false,
+            has_event: false,
             applied: None,
             last: None,
             at: None,
@@ -103,7 +106,7 @@ impl Reporter {
             self.report_within(Duration::from_millis(late - now));
         }
         let notices = self.shared.state().take_notices();
-        let has_events = !notices.is_empty();
+        let has_events = std::mem::take(&mut self.has_event) || !notices.is_empty();
         for notice in notices {
             let severity = if notice.warning { EventSeverity::Warning } else { EventSeverity::Normal };
             let kind = if notice.owner.is_namespace() { "application" } else { "component" };
@@ -165,6 +168,14 @@ impl Reporter {
     pub(super) fn measured(&mut self, measured: Measured) {
         self.facts.measured = Some(measured);
         self.report_within(FACTS_AFTER);
+    }
+
+    /// Reports that the cluster has no copy of the release.
+    pub(super) fn not_stored(&mut self, problem: String) {
+        warn!(problem, "the release is not stored in the cluster");
+        self.cluster_event(EventSeverity::Warning, "ReleaseNotStored", problem);
+        self.has_event = true;
+        self.report_within(REPORT_AFTER);
     }
 
     /// Adds an event about the whole cluster to the next report.

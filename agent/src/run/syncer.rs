@@ -12,8 +12,10 @@ use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 use tracing::{info, warn};
 
+use super::election::Permit;
 use super::inputs::Questions;
 use super::reporter::{PROGRESS_AFTER, REPORT_AFTER, Reporter};
+use super::store::Store;
 use super::task::Task;
 use super::watches::Watches;
 use crate::cluster::{Cluster, ObjectFailure, WatchEvent};
@@ -30,6 +32,9 @@ pub(super) struct Syncer {
     shared: Shared,
     repository: Repository,
     uplink: Arc<Uplink>,
+    permit: Permit,
+    /// `None`: only the disk has a copy of the release.
+    store: Option<Arc<Store>>,
     pub(super) watches: Watches,
     /// The commit of the release that is applied.
     commit: String,
@@ -58,12 +63,16 @@ impl Syncer {
         shared: Shared,
         repository: Repository,
         uplink: Arc<Uplink>,
+        permit: Permit,
+        store: Option<Arc<Store>>,
     ) -> Self {
         Self {
             watches: Watches::new(cluster.clone()),
             cluster,
             shared,
             repository,
+            permit,
+            store,
             commit: String::new(),
             error: None,
             lease: uplink.lease().held(),
@@ -163,7 +172,14 @@ impl Syncer {
             repository.copied().await;
             in_place.notify_one();
         };
-        self.task.start(pass(self.shared.clone(), self.cluster.clone(), report));
+        let (shared, cluster, store) = (self.shared.clone(), self.cluster.clone(), self.store.clone());
+        let mark = shared.state().mark();
+        self.task.start(self.permit.clone().guard(async move {
+            if let Some(store) = store {
+                store.advance(mark).await?;
+            }
+            pass(shared, cluster, report).await
+        }));
     }
 
     /// For some seconds after the start the lease is unknown. Until then nothing is changed that may depend on it.

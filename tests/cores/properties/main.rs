@@ -4,6 +4,7 @@
 
 mod agent;
 mod fencing;
+mod outage;
 mod placement;
 mod validate;
 mod yaml;

@@ -16,8 +16,13 @@ const OBJECTS: &str = include_str!("join/objects.yaml");
 pub(super) const NAMESPACE: &str = "qonnect-system";
 /// The name of the Deployment and of its ConfigMap.
 pub(super) const AGENT: &str = "qonnect-agent";
+/// Shows the logs of the agent that acts, and of the one that stands by.
+pub(super) const LOGS: &str =
+    "kubectl -n qonnect-system logs --selector app.kubernetes.io/name=qonnect-agent --prefix";
 /// The ClusterRoleBinding that gives trusted applications their rights.
 const TRUSTED: &str = "qonnect-trusted";
+/// The flag by which agents elect the one that acts.
+const ELECT_AS: &str = "--elect-as";
 const PATIENCE: &str = "--timeout=5m";
 
 // A doc comment here would replace the description of the command that uses these flags.
@@ -34,6 +39,19 @@ pub(super) struct Trust {
 impl Trust {
     pub(super) fn is_empty(&self) -> bool {
         self.trust.is_empty() && self.distrust.is_empty()
+    }
+
+    /// Says what stops working for the applications that are no longer trusted.
+    pub(super) fn consequences(&self) -> String {
+        let ended = self.distrust.iter().filter(|name| !self.trust.contains(name));
+        let lines = ended.map(|name| {
+            format!(
+                "{name} is no longer trusted. What it has made stays, also its ClusterRoleBindings and privileged pods. But the \
+                 agent can no longer change, repair or delete its objects outside its namespace, such as definitions and webhooks: \
+                 its components become Stalled when that is needed. `--trust {name}` permits it again\n"
+            )
+        });
+        lines.collect::<Vec<_>>().concat()
     }
 
     /// Changes the list of trusted applications in the configuration of an agent.
@@ -62,17 +80,39 @@ impl Trust {
 
 /// Returns the objects that this version installs, with the configuration and the image of an agent.
 pub(super) fn installed(config: &str, image: &str) -> anyhow::Result<Vec<Value>> {
-    let trusts = items(&yaml::from_str::<Value>(config)?["trusted"]).next().is_some();
+    let fields: Value = yaml::from_str(config)?;
+    let trusts = items(&fields["trusted"]).next().is_some();
     let documents = OBJECTS.split("\n---\n").skip(1).map(yaml::from_str::<Value>);
     let all = documents.collect::<Result<Vec<_>, _>>()?.into_iter();
     let needed = all.filter(|object| trusts || object["metadata"]["name"] != TRUSTED);
-    Ok(needed.map(|object| adapted(object, config, image)).collect())
+    Ok(needed.map(|object| adapted(object, config, floor(&fields), image)).collect())
+}
+
+/// Returns the lowest pod security that an agent with this configuration gives to namespaces.
+fn floor(config: &Value) -> &str {
+    let accounts = &config["impersonate"];
+    let names_accounts = accounts["serviceAccountName"].is_string()
+        || accounts["applications"].as_object().is_some_and(|named| !named.is_empty());
+    let makes_accounts = !names_accounts || accounts["clusterRole"].is_string();
+    config["podSecurity"].as_str().unwrap_or(if makes_accounts { "baseline" } else { "privileged" })
 }
 
 /// Returns the pod template of the agent.
 pub(super) fn template(objects: &mut [Value]) -> anyhow::Result<&mut Value> {
-    let deployment = objects.iter_mut().find(|object| object["kind"] == "Deployment");
-    Ok(&mut deployment.context("the agent has no Deployment")?["spec"]["template"])
+    Ok(&mut deployment(objects)?["spec"]["template"])
+}
+
+fn deployment(objects: &mut [Value]) -> anyhow::Result<&mut Value> {
+    objects.iter_mut().find(|object| object["kind"] == "Deployment").context("the agent has no Deployment")
+}
+
+/// Lets one agent run without an election, which agents before version 0.3 do not know.
+pub(super) fn without_standby(objects: &mut [Value]) -> anyhow::Result<()> {
+    deployment(objects)?["spec"]["replicas"] = 1.into();
+    if let Some(arguments) = template(objects)?["spec"]["containers"][0]["args"].as_array_mut() {
+        arguments.retain(|argument| !argument.as_str().is_some_and(|text| text.starts_with(ELECT_AS)));
+    }
+    Ok(())
 }
 
 /// Returns the configuration of the agent that a cluster has.
@@ -80,9 +120,14 @@ pub(super) fn present_config(context: Option<&str>) -> anyhow::Result<Option<Str
     Ok(read(context, "configmap", AGENT)?.and_then(|map| map["data"]["agent.yaml"].as_str().map(Into::into)))
 }
 
-/// Keeps what a cluster was granted before, and adapts the objects to its distribution of Kubernetes.
+/// Keeps what a cluster was granted before, and adapts the objects to its nodes and its distribution of Kubernetes.
 pub(super) fn fit(context: Option<&str>, objects: &mut [Value]) -> anyhow::Result<()> {
     keep_added_rights(context, objects)?;
+    let nodes = command(context, &["get", "nodes", "--output", "name"]).output();
+    let nodes = nodes.context("cannot run kubectl; is it installed?")?;
+    if String::from_utf8_lossy(&nodes.stdout).lines().count() == 1 {
+        deployment(objects)?["spec"]["replicas"] = 1.into();
+    }
     let pod = &mut template(objects)?["spec"];
     let present = read(context, "deployment", AGENT)?.unwrap_or_default();
     let secrets = &present["spec"]["template"]["spec"]["imagePullSecrets"];
@@ -114,9 +159,16 @@ pub(super) fn text(objects: &[Value]) -> anyhow::Result<String> {
 }
 
 /// Fills in what differs between clusters.
-fn adapted(mut object: Value, config: &str, image: &str) -> Value {
+fn adapted(mut object: Value, config: &str, floor: &str, image: &str) -> Value {
     match object["kind"].as_str() {
         Some("ConfigMap") => object["data"]["agent.yaml"] = config.into(),
+        Some("ValidatingAdmissionPolicy") => {
+            for variable in object["spec"]["variables"].as_array_mut().into_iter().flatten() {
+                if variable["name"] == "floor" {
+                    variable["expression"] = format!("'{floor}'").into();
+                }
+            }
+        }
         Some("Deployment") => {
             let template = &mut object["spec"]["template"];
             // The pod starts again when its configuration changes.
@@ -146,9 +198,7 @@ pub(super) fn install(context: Option<&str>, objects: &[Value]) -> anyhow::Resul
         kubectl(context, &["delete", "clusterrolebinding", TRUSTED, "--ignore-not-found"], None)?;
     }
     let rollout = ["--namespace", NAMESPACE, "rollout", "status", "deployment/qonnect-agent", PATIENCE];
-    kubectl(context, &rollout, None).with_context(|| {
-        format!("the agent is not Ready; `kubectl -n {NAMESPACE} logs deployment/qonnect-agent` says why")
-    })
+    kubectl(context, &rollout, None).with_context(|| format!("the agent is not Ready; `{LOGS}` says why"))
 }
 
 fn kubectl(context: Option<&str>, arguments: &[&str], input: Option<&str>) -> anyhow::Result<()> {
@@ -194,6 +244,40 @@ fn keep_added_rights(context: Option<&str>, objects: &mut [Value]) -> anyhow::Re
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_policy_has_the_floor_of_the_configuration() {
+        for (config, level) in [
+            (json!({"cluster": "home"}), "'baseline'"),
+            (json!({"podSecurity": "restricted"}), "'restricted'"),
+            (json!({"impersonate": {"serviceAccountName": "deployer"}}), "'privileged'"),
+            (json!({"impersonate": {"serviceAccountName": "deployer", "clusterRole": "edit"}}), "'baseline'"),
+        ] {
+            let objects = installed(&config.to_string(), "agent:1").unwrap();
+            let mut variables = objects.iter().flat_map(|object| items(&object["spec"]["variables"]));
+            let floor = variables.find(|variable| variable["name"] == "floor").unwrap();
+            assert_eq!(floor["expression"], level, "{config}");
+        }
+    }
+
+    #[test]
+    fn an_upgrade_brings_a_standby_and_its_secret_unless_the_image_is_too_old() {
+        let mut objects = installed("cluster: home", "agent:1").unwrap();
+        assert!(objects.iter().any(|object| object["metadata"]["name"] == "qonnect-release"));
+        let agents = |objects: &mut [Value]| {
+            let deployment = deployment(objects).unwrap();
+            (deployment["spec"]["replicas"].as_u64(), deployment.to_string().contains(ELECT_AS))
+        };
+        assert_eq!(agents(&mut objects), (Some(2), true));
+        without_standby(&mut objects).unwrap();
+        assert_eq!(agents(&mut objects), (Some(1), false));
+    }
+
+    #[test]
+    fn the_end_of_trust_names_what_stops_working() {
+        let said = Trust { trust: vec!["dns".into()], distrust: vec!["cni".into()] }.consequences();
+        assert!(said.starts_with("cni is no longer trusted") && !said.contains("dns"), "{said}");
+    }
 
     #[test]
     fn trust_stays_until_it_is_taken_back() {

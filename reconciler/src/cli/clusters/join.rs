@@ -10,7 +10,7 @@ use qonnect_schema::yaml;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::installation::{self, AGENT, NAMESPACE, Trust, command, read, template};
+use super::installation::{self, AGENT, LOGS, NAMESPACE, Trust, command, read, template};
 use crate::cli::shared::output;
 
 const IDENTITY: &str = "qonnect-identity";
@@ -113,15 +113,21 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
     installation::fit(context, &mut objects)?;
     if has_used(context, &args.token)? {
         objects.retain(|object| object["metadata"]["name"] != IDENTITY);
+        output::print(&format!(
+            "this cluster has used the token before, so the agent keeps its certificate. If that has ended or was revoked, \
+             `qonnect cluster add {}` makes a new token\n",
+            args.cluster
+        ))?;
     }
     output::print(&format!("installing the agent of {} in {place}\n", args.cluster))?;
     installation::install(context, &objects)?;
     ensure!(
         !has_token(context)?,
-        "the agent runs, but has got no certificate for the token; `kubectl -n {NAMESPACE} logs deployment/{AGENT}` \
+        "the agent runs, but has got no certificate for the token; `{LOGS}` \
          says why, and `qonnect cluster add {}` makes a new token",
         args.cluster
     );
+    output::print(&args.trust.consequences())?;
     output::print(&format!("{0} has joined the fleet; `qonnect get clusters {0}` shows it\n", args.cluster))
 }
 

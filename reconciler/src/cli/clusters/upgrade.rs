@@ -23,6 +23,9 @@ pub(crate) struct Args {
     image: String,
     #[command(flatten)]
     trust: Trust,
+    /// Run one agent without an election; an image before version 0.3 needs this
+    #[arg(long)]
+    no_standby: bool,
     /// Context of the kubeconfig, if not the current one
     #[arg(long, value_name = "NAME")]
     context: Option<String>,
@@ -49,6 +52,9 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
     }
     let mut objects = installation::installed(&config, &args.image)?;
     installation::fit(context, &mut objects)?;
+    if args.no_standby {
+        installation::without_standby(&mut objects)?;
+    }
 
     if args.dry_run {
         return output::print(&installation::text(&objects)?);
@@ -57,5 +63,5 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
     let trusted = &yaml::from_str::<Value>(&config)?["trusted"];
     let trusted =
         if trusted.is_null() { String::new() } else { format!("it trusts the applications {trusted}\n") };
-    output::print(&format!("the new agent is Ready\n{trusted}"))
+    output::print(&format!("the new agent is Ready\n{trusted}{}", args.trust.consequences()))
 }

@@ -1,0 +1,79 @@
+//! Reads and writes the Lease by which the agents of a cluster elect the one that acts.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+use k8s_openapi::api::coordination::v1::{Lease, LeaseSpec};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
+use kube::api::{Api, PostParams};
+use kube::core::ObjectMeta;
+use qonnect_agent_core::election::{DURATION, Record};
+use qonnect_agent_core::inventory::NAMESPACE;
+
+use super::client::Cluster;
+use super::failure::{FORBIDDEN, NOT_FOUND, failure};
+
+const NAME: &str = "qonnect-agent";
+/// The annotation with the incarnation of the last holder.
+const INCARNATION: &str = "qonnect.io/incarnation";
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum LeaseError {
+    /// The agent has no right to the Lease, or the cluster has no place for it.
+    #[error("{0}")]
+    Refused(String),
+    #[error("{0}")]
+    Failed(String),
+}
+
+impl From<kube::Error> for LeaseError {
+    fn from(error: kube::Error) -> Self {
+        let failure = failure(error);
+        match failure.reason == FORBIDDEN || failure.reason == NOT_FOUND {
+            true => Self::Refused(failure.message),
+            false => Self::Failed(failure.message),
+        }
+    }
+}
+
+impl Cluster {
+    pub(crate) async fn read_lease(&self) -> Result<Option<Record>, LeaseError> {
+        let Some(Lease { metadata, spec }) = self.leases().get_opt(NAME).await? else { return Ok(None) };
+        let annotations = metadata.annotations.unwrap_or_default();
+        Ok(Some(Record {
+            holder: spec.and_then(|spec| spec.holder_identity).filter(|holder| !holder.is_empty()),
+            incarnation: annotations.get(INCARNATION).and_then(|text| text.parse().ok()).unwrap_or_default(),
+            version: metadata.resource_version.unwrap_or_default(),
+        }))
+    }
+
+    /// Replaces the Lease if it still has the version of `record`. An empty version creates it.
+    pub(crate) async fn write_lease(&self, record: Record) -> Result<(), LeaseError> {
+        let exists = !record.version.is_empty();
+        let lease = Lease {
+            metadata: ObjectMeta {
+                name: Some(NAME.into()),
+                annotations: Some(BTreeMap::from([(INCARNATION.into(), record.incarnation.to_string())])),
+                resource_version: exists.then_some(record.version),
+                ..ObjectMeta::default()
+            },
+            spec: Some(LeaseSpec {
+                holder_identity: record.holder,
+                lease_duration_seconds: i32::try_from(DURATION.as_secs()).ok(),
+                // No agent reads this date. It makes each renewal a change, which gives the Lease a new version.
+                renew_time: Some(MicroTime(Timestamp::now())),
+                ..LeaseSpec::default()
+            }),
+        };
+        let (leases, params) = (self.leases(), PostParams::default());
+        match exists {
+            true => leases.replace(NAME, &params, &lease).await?,
+            false => leases.create(&params, &lease).await?,
+        };
+        Ok(())
+    }
+
+    fn leases(&self) -> Api<Lease> {
+        Api::namespaced(self.client.clone(), NAMESPACE)
+    }
+}
