@@ -1,17 +1,25 @@
-//! The nodes and pods of the cluster. Only what reports need of them is kept.
+//! The nodes, pods and offers of the cluster. Only what reports need of them is kept.
+
+mod objects;
+mod offers;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use qonnect_agent_core::external::{internal_address, node_address};
 use qonnect_agent_core::facts::{self, Pod};
 use qonnect_agent_core::state::{PodTroubles, State};
+use qonnect_schema::ComponentRef;
 use qonnect_schema::api::NodeDetails;
+use qonnect_schema::documents::details::Unstarted;
 use qonnect_schema::documents::measured::Measured;
-use qonnect_schema::documents::snapshot::Node;
+use qonnect_schema::documents::offers::{Offers, Quota};
+use qonnect_schema::documents::snapshot::{ComponentStatus, Health, Node};
+use qonnect_schema::folder::Owner;
 use qonnect_schema::manifest::ObjectId;
-use serde_json::Value;
 
 use crate::cluster::WatchEvent;
+use objects::Objects;
+pub(crate) use offers::{Offered, follow_offers};
 
 #[derive(Default)]
 pub(crate) struct Facts {
@@ -19,6 +27,8 @@ pub(crate) struct Facts {
     pods: Objects<Pod>,
     /// `None` until the first round of measurements has ended.
     pub(crate) measured: Option<Measured>,
+    /// The offers, with the whole quotas. `None` until they were read, or that has taken too long.
+    offers: Option<Offers>,
 }
 
 #[derive(PartialEq)]
@@ -32,23 +42,6 @@ struct KnownNode {
 
 /// The highest number of nodes whose address is reported. Callers need one, and a second one while it fails.
 const ADDRESSES_MAX: usize = 3;
-
-/// The objects of one kind.
-struct Objects<T> {
-    known: BTreeMap<ObjectId, T>,
-    /// The part of a running list that has arrived; it replaces `known` when the list ends.
-    listed: Option<BTreeMap<ObjectId, T>>,
-    /// At least one list has ended.
-    complete: bool,
-    /// Why the agent may not list them.
-    denied: Option<String>,
-}
-
-impl<T> Default for Objects<T> {
-    fn default() -> Self {
-        Self { known: BTreeMap::new(), listed: None, complete: false, denied: None }
-    }
-}
 
 impl Facts {
     /// Takes an event of a watch. Returns whether the next report would differ because of it.
@@ -79,8 +72,7 @@ impl Facts {
     /// Returns whether nodes and pods were listed, or may not be listed. A report before that would show only a part of
     /// the cluster.
     pub(crate) fn is_complete(&self) -> bool {
-        let settled = |complete: bool, denied: &Option<String>| complete || denied.is_some();
-        settled(self.nodes.complete, &self.nodes.denied) && settled(self.pods.complete, &self.pods.denied)
+        self.nodes.is_settled() && self.pods.is_settled()
     }
 
     /// Says for nodes and for pods, if the agent may not list them, what follows from that and how to change it.
@@ -98,9 +90,68 @@ impl Facts {
     /// without nodes.
     pub(crate) fn nodes(&self, state: &State) -> Option<Vec<Node>> {
         let all = self.nodes.known.values().map(|known| &known.node);
-        let unplanned =
-            self.pods.known.iter().filter(|(id, _)| !matches!(state.operated_pod(id), Some((_, true))));
-        self.nodes.complete.then(|| facts::with_pods(all, unplanned.map(|(_, pod)| pod)))
+        self.nodes.complete.then(|| facts::with_pods(all, self.unplanned(state).map(|(_, pod)| pod)))
+    }
+
+    /// Returns all pods except those of custom resources that plans count.
+    fn unplanned<'a>(&'a self, state: &'a State) -> impl Iterator<Item = (&'a ObjectId, &'a Pod)> {
+        self.pods.known.iter().filter(move |(id, _)| !matches!(state.operated_pod(id), Some((_, true))))
+    }
+
+    pub(crate) fn offered(&mut self, Offered { discovery, classes, quotas }: Offered, state: &State) {
+        let [storage_classes, ingress_classes, gateway_classes] = classes;
+        let kinds = discovery.map(|discovery| state.offers(&discovery)).unwrap_or_default();
+        self.offers = Some(Offers { storage_classes, ingress_classes, gateway_classes, quotas, ..kinds });
+    }
+
+    pub(crate) fn knows_offers(&self) -> bool {
+        self.offers.is_some()
+    }
+
+    /// Returns the offers, without what the pods of others request of quotas.
+    pub(crate) fn offers(&self, state: &State) -> Option<Offers> {
+        let mut offers = self.offers.clone()?;
+        for (id, pod) in self.unplanned(state).filter(|(_, pod)| pod.owner.is_none()) {
+            if let Some(quota) = offers.quotas.get_mut(&id.namespace) {
+                quota.deduct(&Quota::requested(&pod.requests));
+            }
+        }
+        Some(offers)
+    }
+
+    /// Returns what has not started of each component.
+    pub(crate) fn unstarted(
+        &self,
+        state: &State,
+        components: &[ComponentStatus],
+    ) -> BTreeMap<ComponentRef, Unstarted> {
+        let mut all: BTreeMap<ComponentRef, Unstarted> = BTreeMap::new();
+        for (owner, unbound) in state.unbound_claims() {
+            all.entry(owner.to_ref()).or_default().unbound = unbound;
+        }
+        let Some(pods) = self.pods.current() else { return all };
+        let (mut on_nodes, mut waiting) = (BTreeSet::new(), BTreeSet::new());
+        for (id, pod) in pods {
+            let Some(owner) = pod.owner.as_ref().or(state.operated_pod(id).map(|(owner, _)| owner)) else {
+                continue;
+            };
+            if pod.node.is_some() {
+                on_nodes.insert(owner);
+            } else if pod.trouble.as_ref().is_some_and(|(reason, _)| reason == "Unschedulable") {
+                waiting.insert(owner);
+            }
+        }
+        for status in components.iter().filter(|status| status.health != Health::Ready) {
+            let owner = Owner::new(&status.application, &status.component);
+            let unschedulable = waiting.contains(&owner);
+            let is_refused = status.health == Health::Stalled || status.reason == "FailedCreate";
+            let stuck = (unschedulable || is_refused) && !on_nodes.contains(&owner);
+            if unschedulable || stuck {
+                let unstarted = all.entry(owner.to_ref()).or_default();
+                (unstarted.unschedulable, unstarted.stuck) = (unschedulable, stuck);
+            }
+        }
+        all
     }
 
     /// Returns the details of the nodes that have any; `None` if the nodes were never listed.
@@ -120,43 +171,6 @@ impl Facts {
             }
         }
         troubles
-    }
-}
-
-impl<T: PartialEq> Objects<T> {
-    /// Takes an event of the watch on this kind. `read` returns what is kept of an object.
-    fn observe(&mut self, event: WatchEvent, read: impl Fn(&Value) -> Option<T>) -> bool {
-        match event {
-            WatchEvent::Changed(id, object) => self.put(&id, read(&object)),
-            WatchEvent::Deleted(id, _) => self.put(&id, None),
-            WatchEvent::ListBegins { .. } => {
-                self.listed = Some(BTreeMap::new());
-                false
-            }
-            WatchEvent::ListSkips { .. } => false,
-            WatchEvent::ListEnds { .. } => self.list_ends(),
-            WatchEvent::Denied { message, .. } => self.denied.replace(message.clone()) != Some(message),
-        }
-    }
-
-    /// Replaces or removes an object. Returns whether that changes `known`.
-    fn put(&mut self, id: &ObjectId, value: Option<T>) -> bool {
-        let map = self.listed.as_mut().unwrap_or(&mut self.known);
-        let is_changed = map.get(id) != value.as_ref();
-        match value {
-            Some(value) => drop(map.insert(id.clone(), value)),
-            None => drop(map.remove(id)),
-        }
-        is_changed && self.listed.is_none()
-    }
-
-    fn list_ends(&mut self) -> bool {
-        let Some(listed) = self.listed.take() else { return false };
-        let was_denied = self.denied.take().is_some();
-        let is_first = !std::mem::replace(&mut self.complete, true);
-        let is_changed = is_first || was_denied || self.known != listed;
-        self.known = listed;
-        is_changed
     }
 }
 
@@ -237,6 +251,31 @@ mod tests {
         assert_eq!(facts.node_addresses(), ["ip-of-b", "ip-of-c"]);
         assert!(facts.observe(WatchEvent::Deleted(id("Node", "b"), json!({}))));
         assert_eq!(facts.node_addresses(), ["ip-of-c"]);
+    }
+
+    #[test]
+    fn a_component_is_stuck_only_while_none_of_its_pods_has_a_node() {
+        let mut facts = Facts::default();
+        facts.observe(border(true, "Pod"));
+        facts.observe(border(false, "Pod"));
+        let status = [ComponentStatus {
+            application: "shop".into(),
+            component: "web".into(),
+            generation: 1,
+            health: Health::Reconciling,
+            reason: String::new(),
+            message: String::new(),
+            objects: 1,
+        }];
+        let metadata = json!({"labels": {"qonnect.io/application": "shop", "qonnect.io/component": "web"}});
+        let refused = json!({"type": "PodScheduled", "status": "False", "reason": "Unschedulable"});
+        let waiting = json!({"metadata": metadata, "status": {"conditions": [refused]}});
+        let running = json!({"metadata": metadata, "spec": {"nodeName": "a"}});
+        for (name, pod, stuck) in [("one", waiting, true), ("two", running, false)] {
+            facts.observe(WatchEvent::Changed(id("Pod", name), pod));
+            let found: Vec<_> = facts.unstarted(&State::default(), &status).into_values().collect();
+            assert_eq!(found, [Unstarted { unschedulable: true, stuck, ..Unstarted::default() }]);
+        }
     }
 
     #[test]

@@ -171,6 +171,10 @@ impl Agent {
                 Ok(()) = self.syncer.lease.changed() => self.syncer.lease_changed(&mut self.reporter),
                 Some(event) = inputs.facts.recv() => self.reporter.observe(event),
                 Some((subject, reply)) = inputs.replies.recv() => self.reporter.looked_up(subject, &reply),
+                Ok(()) = inputs.offered.changed() => {
+                    let offered = inputs.offered.borrow_and_update().clone();
+                    self.reporter.offered(offered);
+                }
                 Ok(()) = inputs.measured.changed() => {
                     self.reporter.measured(inputs.measured.borrow_and_update().clone());
                 }

@@ -39,6 +39,10 @@ impl Site {
         let nodes = (1..=3).map(|number| NodeSpec::new(&format!("{name}-{number}"), "8", "16Gi"));
         let kubelets = Kubelets::start(&plane.kubeconfig_path(), nodes.collect()).await;
         let client = plane.client().await;
+        let class = json!({"apiVersion": "networking.k8s.io/v1", "kind": "IngressClass", "metadata": {"name": "edge"},
+            "spec": {"controller": "example.org/edge"}});
+        let classes: Api<k8s_openapi::api::networking::v1::IngressClass> = Api::all(client.clone());
+        classes.patch("edge", &PatchParams::apply("person"), &Patch::Apply(&class)).await.unwrap();
         let parts = (kubelets, Cloud::start(client.clone()), Operators::start(client.clone()));
         Self { plane, client, _parts: parts }
     }

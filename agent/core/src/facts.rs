@@ -1,5 +1,7 @@
 //! Reads the facts about nodes that leads plan with: their resources, their labels, and the requests of pods on them.
 
+pub mod offers;
+
 use std::collections::BTreeMap;
 
 use qonnect_schema::api::NodeDetails;
@@ -55,15 +57,24 @@ impl Pod {
         }
         let labels = &object["metadata"]["labels"];
         let text = |value: &Value| value.as_str().map(str::to_string);
+        let owner = labels[label::COMPONENT]
+            .as_str()
+            .map(|component| Owner::new(labels[label::APPLICATION].as_str().unwrap_or_default(), component));
+        let is_load = owner.is_some() || !is_placeholder(object);
         Some(Self {
             node: text(&object["spec"]["nodeName"]),
-            owner: labels[label::COMPONENT].as_str().map(|component| {
-                Owner::new(labels[label::APPLICATION].as_str().unwrap_or_default(), component)
-            }),
-            requests: scheduling::requests(&object["spec"]),
+            owner,
+            requests: if is_load { scheduling::requests(&object["spec"]) } else { Resources::default() },
             trouble: health::trouble(object),
         })
     }
+}
+
+/// Returns whether a pod only holds room, and gives it up for any other pod.
+fn is_placeholder(pod: &Value) -> bool {
+    let is_balloon = pod["metadata"]["namespace"] == "kube-system"
+        && pod["metadata"]["name"].as_str().is_some_and(|name| name.starts_with("gke-system-balloon-pod"));
+    is_balloon || pod["spec"]["priority"].as_i64().is_some_and(|priority| priority < 0)
 }
 
 /// Reads a node. Its `foreign` requests stay zero until [`with_pods`] adds them.
@@ -264,6 +275,16 @@ mod tests {
             Resources { cpu: Cpu(750), memory: Bytes(128 << 20), pods: 2, ..Resources::default() }
         );
         assert_eq!(facts[1].foreign, Resources::default());
+    }
+
+    #[test]
+    fn placeholders_are_no_load() {
+        let (mut low, mut balloon) = (pod("n1", None, "1"), pod("n1", None, "1"));
+        low["spec"]["priority"] = json!(-10);
+        balloon["metadata"] = json!({"namespace": "kube-system", "name": "gke-system-balloon-pod-x7"});
+        for placeholder in [low, balloon] {
+            assert_eq!(Pod::of(&placeholder).unwrap().requests, Resources::default());
+        }
     }
 
     #[test]

@@ -1,9 +1,11 @@
 //! Reports and events that wait to be sent to a lead.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use qonnect_schema::Epoch;
 use qonnect_schema::api::{ComponentChanges, NodeChanges, Report, ReportedEvent};
+use qonnect_schema::documents::offers::Offers;
 use qonnect_schema::documents::snapshot::{ComponentStatus, Node};
 use qonnect_schema::features::Features;
 use qonnect_schema::formats::Format;
@@ -35,6 +37,7 @@ pub struct Outbox {
 struct ReportedLists {
     nodes: Option<Vec<Node>>,
     components: Option<Vec<ComponentStatus>>,
+    offers: Option<Arc<Offers>>,
 }
 
 impl Outbox {
@@ -51,11 +54,16 @@ impl Outbox {
         }
     }
 
-    /// Takes the leadership that a lead has named. A new leader gets the observations again, as it may have been too old to store them.
+    /// Takes the leadership that a lead has named. A new leader gets the observations and offers again, as it may have been too old to
+    /// store them.
     pub fn learn_epoch(&mut self, epoch: Epoch) {
-        if epoch > self.epoch && self.report.as_ref().is_some_and(|report| report.details.has_observations())
-        {
-            self.tell_all();
+        if let Some(report) = self.report.as_mut().filter(|_| epoch > self.epoch) {
+            if report.details.has_observations() {
+                self.tell_all();
+            } else if report.details.offers.is_some() {
+                report.seq += 1;
+                (self.sent.offers, self.acknowledged.offers, self.is_acknowledged) = (None, None, false);
+            }
         }
         self.epoch = self.epoch.max(epoch);
     }
@@ -92,8 +100,17 @@ impl Outbox {
     pub fn to_send(&mut self) -> Option<(Report, u64)> {
         let newest = self.report.as_ref().filter(|_| !self.is_acknowledged)?;
         let mut report = Report { events: self.events.iter().cloned().collect(), ..newest.clone() };
-        self.sent =
-            ReportedLists { nodes: report.nodes.clone(), components: Some(report.components.clone()) };
+        self.sent = ReportedLists {
+            nodes: report.nodes.clone(),
+            components: Some(report.components.clone()),
+            offers: report.details.offers.clone(),
+        };
+        if self.acknowledged.offers == report.details.offers {
+            report.details.offers = None;
+        } else {
+            // This report may arrive although its answer does not.
+            self.acknowledged.offers = None;
+        }
         if let (Some(known), Some(nodes)) = (&self.acknowledged.nodes, &report.nodes) {
             report.node_changes = Some(NodeChanges::between(known, nodes));
             report.nodes = None;
@@ -111,7 +128,8 @@ impl Outbox {
         let acknowledged = last.saturating_sub(self.removed) as usize;
         self.events.drain(..acknowledged);
         self.removed = self.removed.max(last);
-        let ReportedLists { nodes, components } = std::mem::take(&mut self.sent);
+        let ReportedLists { nodes, components, offers } = std::mem::take(&mut self.sent);
+        self.acknowledged.offers = offers;
         self.acknowledged.nodes = nodes.or(self.acknowledged.nodes.take());
         self.acknowledged.components = components.or(self.acknowledged.components.take());
         self.is_acknowledged = self.report.as_ref().is_some_and(|report| report.seq == seq);
@@ -208,6 +226,22 @@ mod tests {
         assert_eq!(outbox.to_send().unwrap().0.component_changes.unwrap().gone, ["shop/db", "shop/web"]);
         outbox.tell_all();
         assert_eq!(outbox.to_send().unwrap().0.component_changes, None, "all of none");
+    }
+
+    #[test]
+    fn offers_are_told_when_they_change_and_to_each_new_leader() {
+        let mut outbox = Outbox::default();
+        let mut tells = |trusted: &str, term: u64| {
+            let mut report = Report::default();
+            report.details.offers =
+                Some(Arc::new(Offers { trusted: [trusted.to_owned()].into(), ..Offers::default() }));
+            outbox.put(report);
+            outbox.learn_epoch(Epoch { term, ..Epoch::default() });
+            let (sent, last) = outbox.to_send().unwrap();
+            outbox.arrived(sent.seq, last);
+            sent.details.offers.is_some()
+        };
+        assert_eq!([tells("a", 1), tells("a", 1), tells("b", 1), tells("b", 2)], [true, false, true, true]);
     }
 
     #[test]

@@ -5,6 +5,7 @@ mod apply;
 mod client;
 mod connection;
 mod delete;
+mod discovery;
 mod election;
 mod error;
 mod failure;

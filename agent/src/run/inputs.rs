@@ -14,6 +14,7 @@ use tracing::warn;
 use super::watches::EVENTS_MAX;
 use crate::cluster::{Cluster, Selection, WatchEvent};
 use crate::config::Measure;
+use crate::facts::{Offered, follow_offers};
 use crate::keys;
 use crate::lookups::look_up;
 use crate::measuring::measure;
@@ -29,6 +30,7 @@ pub(super) struct Inputs {
     /// The agent's own namespace, whose annotations hold requests of people.
     pub(super) home: mpsc::Receiver<WatchEvent>,
     pub(super) measured: watch::Receiver<Measured>,
+    pub(super) offered: watch::Receiver<Offered>,
     /// When a person last asked the leads to reconcile this cluster now.
     pub(super) reconcile: watch::Receiver<Option<Timestamp>>,
     /// UIDs of the PersistentVolumeClaims that a person has told the leads to delete.
@@ -68,6 +70,8 @@ impl Inputs {
         watch("Pod", Selection::All, facts_sender);
         let (home_sender, home) = mpsc::channel(EVENTS_MAX);
         watch("Namespace", Selection::Metadata(inventory::NAMESPACE), home_sender);
+        let (offered_sender, offered) = watch::channel(Offered::default());
+        tokio::spawn(follow_offers(cluster.clone(), offered_sender));
         let (measured_sender, measured) = watch::channel(Measured::default());
         let probes_nodes = config.reachability;
         let measuring = measure(config, cluster.clone(), uplink.clone(), measured_sender);
@@ -95,6 +99,7 @@ impl Inputs {
             facts,
             home,
             measured,
+            offered,
             reconcile: uplink.reconcile(),
             delete_claims: uplink.delete_claims(),
         }

@@ -15,7 +15,7 @@ use tokio::time::Instant;
 use tracing::{debug, warn};
 
 use crate::cluster::WatchEvent;
-use crate::facts::Facts;
+use crate::facts::{Facts, Offered};
 use crate::shared::Shared;
 use crate::uplink::{Uplink, replace_if_changed};
 
@@ -97,7 +97,7 @@ impl Reporter {
     pub(super) fn run(&mut self, accepted: &Mark, commit: &str, problems: &[String]) {
         self.at = None;
         // The leads would move everything away from a cluster that seems to have no nodes, or no room.
-        if !self.facts.is_complete() || !self.shared.state().knows_usage() {
+        if !self.facts.is_complete() || !self.facts.knows_offers() || !self.shared.state().knows_usage() {
             return;
         }
         let now = self.shared.now();
@@ -130,6 +130,8 @@ impl Reporter {
             let Mark { epoch, generation, digest } = state.mark();
             self.applied = Some(AppliedRelease { generation, epoch, digest, commit: commit.into() });
         }
+        let components = state.components(&self.facts.troubles(&state));
+        let unstarted = self.facts.unstarted(&state, &components);
         Report {
             incarnation: 0,
             seq: 0,
@@ -138,7 +140,7 @@ impl Reporter {
             measured: self.facts.measured.clone().unwrap_or_default(),
             release: self.applied.clone(),
             mark: accepted.clone(),
-            components: state.components(&self.facts.troubles(&state)),
+            components,
             component_changes: None,
             stalled: problems.join("; "),
             events: Vec::new(),
@@ -147,6 +149,8 @@ impl Reporter {
                 internal_addresses: self.facts.internal_addresses(),
                 nodes: self.facts.node_details(),
                 measuring: self.facts.measured.is_none(),
+                offers: self.facts.offers(&state).map(Arc::new),
+                unstarted,
                 ..state.details()
             },
         }
@@ -163,6 +167,11 @@ impl Reporter {
             self.cluster_event(EventSeverity::Warning, "FactsMissing", why.clone());
             self.report_within(FACTS_AFTER);
         }
+    }
+
+    pub(super) fn offered(&mut self, offered: Offered) {
+        self.facts.offered(offered, &self.shared.state());
+        self.report_within(REPORT_AFTER);
     }
 
     pub(super) fn measured(&mut self, measured: Measured) {

@@ -9,7 +9,8 @@ use jiff::Timestamp;
 use qonnect_schema::api::{ComponentDetails, Details, KeptClaim, NodeDetails};
 use qonnect_schema::documents::application::{ApplicationSpec, Component, Objectives};
 use qonnect_schema::documents::cluster::{
-    ClaimLimits, DeclaredNode, EgressRates, Growth, Ingress, LatencyTable, NodeAddresses, NodeRates, Taint, TaintEffect,
+    ClaimLimits, DeclaredNode, EgressRates, Growth, Ingress, LatencyTable, NodeAddresses, NodeRates, Taint,
+    TaintEffect,
 };
 use qonnect_schema::documents::external::ExternalAddress;
 use qonnect_schema::documents::measured::{Measured, Usage};
@@ -63,6 +64,8 @@ fn node(name: &str) -> DeclaredNode {
         storage: Bytes(8 << 30),
         pods: 110,
         extended: BTreeMap::new(),
+        labels: BTreeMap::new(),
+        taints: Vec::new(),
         energy: None,
         price: None,
         bandwidth: None,
@@ -104,6 +107,8 @@ pub(crate) fn other_cluster() -> ClusterSpec {
         },
         egress: EgressRates { price: Some(Money(3.0)), energy: Some(1.0) },
         nodes: vec![DeclaredNode { cpu: Cpu(100), ..node("small") }],
+        growth: Some(Growth { nodes: vec![DeclaredNode { count: 3, ..node("pool") }], within: None }),
+        extended_resource_toleration: true,
         cordon: true,
         drain: true,
         limits: ClaimLimits { cpu: Some(Cpu(50)), ..Default::default() },
@@ -187,6 +192,8 @@ pub(crate) fn details() -> Details {
         cluster_id: None,
         observed: None,
         measuring: false,
+        offers: None,
+        unstarted: BTreeMap::new(),
         features: Features::ours(),
         components: BTreeMap::from([("shop/web".into(), web)]),
         kept_claims: vec![KeptClaim { uid: "1".into(), ..KeptClaim::default() }],

@@ -74,6 +74,14 @@ impl<'a> Ties<'a> {
     pub(crate) fn own_data(self, source: &ApplicationSource, component: &str) -> Vec<String> {
         let declared = source.component(component).and_then(|component| component.declares_data());
         let mut data = volumes::data(objects(source, component));
+        let unbound = self.unbound(source.application.name(), component);
+        if !unbound.is_empty() {
+            for claim in volumes::claims(objects(source, component)) {
+                if unbound.iter().any(|name| claim.is(name)) {
+                    data.remove(&claim.to_string());
+                }
+            }
+        }
         for (_, observed) in self.observed(source.application.name(), component) {
             let claims = source.claims(component);
             data.extend(
@@ -122,6 +130,18 @@ impl<'a> Ties<'a> {
         [component, layout::SHARED]
             .into_iter()
             .filter_map(move |name| Some((home?, self.report(home?)?.1.observed(application, name)?)))
+    }
+
+    /// Returns the claims of a component and the shared ones that were never bound. A silent cluster may have bound them since.
+    fn unbound(self, application: &str, component: &str) -> Vec<&'a String> {
+        let report = self.home(application, component).and_then(|home| self.report(home));
+        let Some((ClusterStatus::Ready, details)) = report else { return Vec::new() };
+        let of = |name: &str| details.unstarted.get(&ComponentRef::new(application, name));
+        [component, layout::SHARED]
+            .into_iter()
+            .filter_map(of)
+            .flat_map(|unstarted| &unstarted.unbound)
+            .collect()
     }
 
     /// Returns the cluster of a component; during a move, the one that it is leaving.

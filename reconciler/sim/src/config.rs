@@ -59,6 +59,8 @@ fn default_node(cluster: &str) -> DeclaredNode {
         storage: Bytes(16 << 30),
         pods: 110,
         extended: Default::default(),
+        labels: Default::default(),
+        taints: Vec::new(),
         energy: None,
         price: None,
         bandwidth: None,

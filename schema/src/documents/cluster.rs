@@ -1,14 +1,16 @@
 //! `Cluster`: a cluster of the fleet, with its tier, its region and the rates of its nodes.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::document;
 use super::node::{Node, Resources};
 use super::tenant::Ports;
-use crate::units::{Bandwidth, Bytes, Cpu, EnergyRate, Latency, Money};
+use crate::units::{Bandwidth, Bytes, Cpu, EnergyRate, Latency, Money, Span};
 
 document!(
     /// A cluster of the fleet. Selectors match the labels in its `metadata`.
@@ -63,6 +65,13 @@ pub struct ClusterSpec {
     /// `qonnect plan` without a running fleet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<DeclaredNode>,
+    /// The nodes that an autoscaler adds when pods wait for one. They count as room. Default: the cluster does not grow.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub growth: Option<Growth>,
+    /// The API server runs the admission plugin ExtendedResourceToleration, as on EKS, AKS and GKE: a pod that requests an extended
+    /// resource, such as `nvidia.com/gpu`, tolerates the taint of that name. Default: `false`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub extended_resource_toleration: bool,
     /// The most that the agent of this cluster may claim. What it reports beyond that does not count, so that a stolen credential draws no
     /// components to the cluster. Default: everything counts.
     #[serde(default, skip_serializing_if = "ClaimLimits::is_absent")]
@@ -78,6 +87,63 @@ pub struct ClusterSpec {
     /// drained. Default: `false`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub fenced: bool,
+}
+
+/// The nodes that an autoscaler, such as Cluster Autoscaler or Karpenter, may add.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Growth {
+    /// The node pools. `count` is the maximum of a pool, with the nodes that it has already: those that have all of its `labels`.
+    #[schemars(length(min = 1, max = 32))]
+    pub nodes: Vec<DeclaredNode>,
+    /// How long pods may wait for a node before their component is tried on another cluster. Default: `10m`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub within: Option<Span>,
+}
+
+/// The most nodes of one pool that a plan adds. Each costs planning as much as a real one; further ones count once these have come.
+const ADDED_MAX: u32 = 500;
+
+impl Growth {
+    /// Returns the nodes that may come beside those that exist, within the limits of the cluster, each with its pool.
+    pub fn added(&self, nodes: &[Node], limits: &ClaimLimits) -> Vec<(Node, &DeclaredNode)> {
+        let mut free: Vec<u32> = self.nodes.iter().map(|pool| pool.count).collect();
+        let (mut cpu, mut memory) = limits.amounts();
+        // A node that is still starting is no room yet, so the node that stands in for it has to stay.
+        for node in nodes.iter().filter(|node| node.ready) {
+            let has = |pool: &DeclaredNode| {
+                pool.labels.iter().all(|(key, value)| node.labels.get(key) == Some(value))
+            };
+            let pools = self.nodes.iter().enumerate().filter(|(_, pool)| has(pool));
+            let nearest = pools.min_by_key(|(_, pool)| {
+                (Reverse(pool.labels.len()), pool.cpu.0.abs_diff(node.allocatable.cpu.0))
+            });
+            if let Some((at, _)) = nearest {
+                free[at] = free[at].saturating_sub(1);
+            }
+            cpu = cpu.saturating_sub(node.allocatable.cpu.0);
+            memory = memory.saturating_sub(node.allocatable.memory.0);
+        }
+        let mut added = Vec::new();
+        for (pool, free) in self.nodes.iter().zip(free) {
+            for node in pool.nodes().take(free.min(ADDED_MAX) as usize) {
+                let Some(left) = cpu.checked_sub(pool.cpu.0).zip(memory.checked_sub(pool.memory.0)) else {
+                    break;
+                };
+                (cpu, memory) = left;
+                added.push((Node { name: format!("new node {}", node.name), ..node }, pool));
+            }
+        }
+        added
+    }
+
+    /// Returns when the wait for a node ends that began at `since`.
+    pub fn wait_ends(&self, since: Timestamp) -> Timestamp {
+        let within = self.within.unwrap_or(Span::from_secs(600)).as_duration();
+        since
+            .checked_add(SignedDuration::try_from(within).unwrap_or(SignedDuration::MAX))
+            .unwrap_or(Timestamp::MAX)
+    }
 }
 
 /// The most that counts of what an agent reports about its cluster.
@@ -100,10 +166,13 @@ impl ClaimLimits {
         *self == Self::default()
     }
 
+    fn amounts(&self) -> (u64, u64) {
+        (self.cpu.map_or(u64::MAX, |cpu| cpu.0), self.memory.map_or(u64::MAX, |memory| memory.0))
+    }
+
     /// Takes away what the nodes have beyond the limits, beginning with the last ones.
     pub fn apply(&self, nodes: &mut [Node]) {
-        let (mut cpu, mut memory) =
-            (self.cpu.map_or(u64::MAX, |cpu| cpu.0), self.memory.map_or(u64::MAX, |memory| memory.0));
+        let (mut cpu, mut memory) = self.amounts();
         for node in nodes {
             let Resources { cpu: own_cpu, memory: own_memory, .. } = &mut node.allocatable;
             own_cpu.0 = own_cpu.0.min(cpu);
@@ -231,6 +300,12 @@ pub struct DeclaredNode {
     /// Extended resources of each node by name, such as `{nvidia.com/gpu: 1}`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub extended: BTreeMap<String, u64>,
+    /// Labels of each node, such as `{kubernetes.io/arch: arm64}`. The nodes may have further ones.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub labels: BTreeMap<String, String>,
+    /// The taints of each node.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub taints: Vec<Taint>,
     /// Energy in kWh per vCPU-hour. Default: that of the cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub energy: Option<EnergyRate>,
@@ -255,6 +330,7 @@ impl DeclaredNode {
                 extended: self.extended.clone(),
             },
             ready: true,
+            labels: self.labels.clone(),
             energy: self.energy,
             price: self.price,
             bandwidth: self.bandwidth,

@@ -1,11 +1,14 @@
 //! Details of components that agents report beyond version 1 of the formats.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
+use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::external::ExternalAddress;
+use super::offers::Offers;
 use crate::ComponentRef;
 use crate::features::Features;
 
@@ -44,6 +47,12 @@ pub struct Details {
     /// True if the agent has started and has not measured its round trips yet.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub measuring: bool,
+    /// The kinds, classes and quotas of the cluster. Absent: unknown, or unchanged in a report that has only changes of components.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub offers: Option<Arc<Offers>>,
+    /// What has not started, by `application/component`. Components without anything are left out.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub unstarted: BTreeMap<ComponentRef, Unstarted>,
 }
 
 impl Details {
@@ -87,6 +96,24 @@ pub struct Observed {
     /// True if it has `onLost: afterLease`, and the agent holds an object of it that it cannot scale to zero.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub outlives_lease: bool,
+}
+
+/// The claims and pods of a component that have not started.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Unstarted {
+    /// The names of its claims, if none of them was ever bound.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub unbound: BTreeSet<String>,
+    /// True if none of its pods is on a node, and it is Stalled, or its pods are refused or unschedulable.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub stuck: bool,
+    /// True if it is not Ready, and the scheduler finds no node for one of its pods.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub unschedulable: bool,
+    /// Since when it is unschedulable. The leads set this, by their own clock.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<Timestamp>,
 }
 
 /// Details of a node that the scheduler of its cluster takes into account.

@@ -22,6 +22,7 @@ pub mod maintenance;
 pub mod measured;
 pub mod node;
 pub mod node_ports;
+pub mod offers;
 pub mod pending;
 pub mod placement;
 pub mod release;

@@ -232,6 +232,12 @@ pub enum Filter {
     Cordon,
     /// The cluster does not answer.
     Lease,
+    /// The cluster does not serve a kind of the component, or its application may not write it there.
+    Kind,
+    /// The cluster lacks a StorageClass, an IngressClass or a GatewayClass.
+    Class,
+    /// A ResourceQuota has no room for the component.
+    Quota,
     /// The component has failed there recently.
     Failed,
     /// The nodes have no room for its pods.

@@ -6,7 +6,8 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::details::Details;
+use super::cluster::ClusterSpec;
+use super::details::{Details, Unstarted};
 use super::document;
 use super::measured::Measured;
 pub(crate) use super::node::HUGE_PAGES;
@@ -121,6 +122,22 @@ impl ClusterState {
     /// Returns whether the agent is too old to observe claims and Jobs, and to guard them.
     pub fn has_older_agent(&self) -> bool {
         self.reported.is_some() && !self.details.features.has(Feature::Observations)
+    }
+
+    /// Returns what has not started of components. While the cluster is silent, anything may have started.
+    pub fn unstarted(&self) -> impl Iterator<Item = (&ComponentRef, &Unstarted)> {
+        let answers = self.status == ClusterStatus::Ready;
+        self.details.unstarted.iter().filter(move |_| answers)
+    }
+
+    /// Returns the components that wait for the cluster to add a node, each with the end of its wait.
+    pub fn awaiting_nodes<'a>(
+        &'a self,
+        spec: &'a ClusterSpec,
+    ) -> impl Iterator<Item = (&'a ComponentRef, Timestamp)> {
+        self.unstarted().filter_map(move |(name, unstarted)| {
+            Some((name, spec.growth.as_ref()?.wait_ends(unstarted.since?)))
+        })
     }
 
     /// Returns the generation of the newest release that the agent has accepted, even if it is not applied yet.

@@ -45,6 +45,7 @@ pub fn write_filters(mut placement: ComponentPlacement) -> ComponentPlacement {
         match filter {
             Data | Caution | Finished => *filter = Colocation,
             Outbound => *filter = Latency,
+            Kind | Class | Quota => *filter = Capacity,
             Tier | Selector | Taint | Residency | Cordon | Lease | Failed | Capacity | Colocation
             | Separation | Latency | Reserve | Limit => {}
         }
@@ -52,15 +53,18 @@ pub fn write_filters(mut placement: ComponentPlacement) -> ComponentPlacement {
     placement
 }
 
-/// Finds the protective filters in a stored placement or one of an older lead. Only their messages tell them apart there.
+/// Finds newer filters in a stored placement or one of an older lead. Only their messages tell them apart there.
 pub fn read_filters(mut placement: ComponentPlacement) -> ComponentPlacement {
-    let refusals = placement.others.iter_mut().filter_map(|other| other.refused.as_mut());
-    for refusal in refusals.filter(|refusal| refusal.filter == Filter::Colocation) {
-        if refusal.message.starts_with("its data is on") {
-            refusal.filter = Filter::Data;
-        } else if refusal.message.starts_with("it does not move for a better score") {
-            refusal.filter = Filter::Caution;
-        }
+    for refusal in placement.others.iter_mut().filter_map(|other| other.refused.as_mut()) {
+        let begins = |text: &str| refusal.message.starts_with(text);
+        refusal.filter = match refusal.filter {
+            Filter::Colocation if begins("its data is on") => Filter::Data,
+            Filter::Colocation if begins("it does not move for a better score") => Filter::Caution,
+            Filter::Capacity if begins("has no kind ") => Filter::Kind,
+            Filter::Capacity if begins("has no ") && refusal.message.contains("Class") => Filter::Class,
+            Filter::Capacity if begins("has a ResourceQuota") => Filter::Quota,
+            other => other,
+        };
     }
     placement
 }

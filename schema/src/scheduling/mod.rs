@@ -12,6 +12,7 @@ use crate::documents::snapshot::{Node, Resources};
 
 mod labels;
 mod pods;
+mod quota;
 mod requests;
 mod rules;
 mod taints;

@@ -8,6 +8,7 @@ use super::pods::{self, PodRule};
 use super::taints::{self, NOT_READY, UNREACHABLE, UNSCHEDULABLE};
 use crate::documents::cluster::{Taint, TaintEffect};
 use crate::documents::component::{Toleration, TolerationOperator};
+use crate::documents::snapshot::Resources;
 
 /// The rules by which the pods of a workload choose their nodes. Most pods have none.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -18,6 +19,8 @@ pub struct NodeRules {
     affinities: Vec<Terms>,
     /// The tolerations, except those for nodes that are not ready: no plan uses such a node.
     tolerations: Vec<Toleration>,
+    /// The extended resources that the pods request, if any cluster adds tolerations for them.
+    extended: Vec<String>,
     /// The rules between the pods of the workload.
     pub between: Vec<PodRule>,
 }
@@ -48,7 +51,7 @@ impl NodeRules {
             pod["tolerations"].as_array().into_iter().flatten().filter_map(toleration).collect();
         tolerations.sort();
         tolerations.dedup();
-        Self { all, affinities, tolerations, between: Vec::new() }
+        Self { all, affinities, tolerations, extended: Vec::new(), between: Vec::new() }
     }
 
     /// Adds the node affinity of a PersistentVolume that the pods mount.
@@ -58,6 +61,19 @@ impl NodeRules {
         self.affinities.dedup();
     }
 
+    /// Notes the extended resources that the pods request, for [`Self::not_admitted`].
+    pub fn request(&mut self, pod: &Resources) {
+        let requested = pod.extended.iter().filter(|(name, amount)| name.contains('/') && **amount > 0);
+        self.extended = requested.map(|(name, _)| name.clone()).collect();
+    }
+
+    /// Returns the taints for which the admission plugin ExtendedResourceToleration adds no toleration to the pods.
+    pub fn not_admitted(&self, taints: &[Taint]) -> Vec<Taint> {
+        let stays =
+            |taint: &&Taint| taint.effect != TaintEffect::NoSchedule || !self.extended.contains(&taint.key);
+        taints.iter().filter(stays).cloned().collect()
+    }
+
     /// Returns whether the pods take any node with enough resources and without taints, and no other.
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
@@ -65,7 +81,7 @@ impl NodeRules {
 
     /// Returns whether the pods may run on nodes that other pods may not.
     pub fn has_tolerations(&self) -> bool {
-        !self.tolerations.is_empty()
+        !self.tolerations.is_empty() || !self.extended.is_empty()
     }
 
     /// Returns whether the pods must leave out nodes that other pods may use.

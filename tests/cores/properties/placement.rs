@@ -60,6 +60,8 @@ fn cluster() -> impl Strategy<Value = ClusterSpec> {
                 storage: Bytes(10 << 30),
                 pods: 4,
                 extended: BTreeMap::new(),
+                labels: BTreeMap::new(),
+                taints: Vec::new(),
                 energy: Some(EnergyRate(f64::from(energy) / 1000.0)),
                 price: Some(Money(f64::from(price) / 4.0)),
                 bandwidth: Some(Bandwidth(u64::from(energy) * 1_000_000_000)),

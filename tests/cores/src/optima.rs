@@ -179,6 +179,8 @@ impl Instance {
                 storage: Bytes(0),
                 pods: 110,
                 extended: BTreeMap::new(),
+                labels: BTreeMap::new(),
+                taints: Vec::new(),
                 energy: Some(EnergyRate(site.energy_micro as f64 / 1e6)),
                 price: Some(Money(site.price_milli as f64 / 1000.0)),
                 bandwidth: Some(Bandwidth(site.bandwidth_mega * 1_000_000)),

@@ -7,6 +7,7 @@ mod faults;
 mod floor;
 mod harm;
 mod measuring;
+mod offers;
 mod operators;
 mod ownership;
 mod proxy;

@@ -1,4 +1,4 @@
-//! PersistentVolumeClaims whose components were removed. They stay until a user wants them deleted.
+//! PersistentVolumeClaims that were never bound, and those whose components were removed. These stay until a user wants them deleted.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,6 +11,9 @@ use serde_json::Value;
 
 use super::{Deletion, State};
 use crate::guard::Occasion;
+
+/// The most unbound claims that are reported for a component. Further ones count as data.
+const UNBOUND_MAX: usize = 20;
 
 /// Returns the claims that the StatefulSets of a release make for themselves, with their namespaces.
 pub(super) fn claim_templates(objects: &[Desired]) -> Vec<(String, Claim)> {
@@ -61,6 +64,41 @@ impl State {
     pub(super) fn kept_claims(&self) -> BTreeMap<&ObjectId, KeptClaim> {
         let unneeded = self.claims.iter().filter(|(id, _)| self.is_unneeded(id));
         unneeded.map(|(id, claim)| (id, claim.clone())).chain(self.listed_leftovers()).collect()
+    }
+
+    /// Returns the components of whose claims none was ever bound, with the names of these.
+    pub fn unbound_claims(&self) -> BTreeMap<Owner, BTreeSet<String>> {
+        let all = &self.lineage.claims;
+        let namespaces: BTreeSet<&str> =
+            all.iter().filter(|(_, claim)| !claim.has_data).map(|(id, _)| id.namespace.as_str()).collect();
+        if namespaces.is_empty() {
+            return BTreeMap::new();
+        }
+        // A component that has left the release is still known by the labels of its claims.
+        let mut used: BTreeMap<Owner, BTreeSet<&ObjectId>> = BTreeMap::new();
+        for (id, kept) in &self.claims {
+            used.entry(Owner::new(&kept.application, &kept.component)).or_default().insert(id);
+        }
+        let concerned =
+            self.wanted_objects().filter(|desired| namespaces.contains(desired.id.namespace.as_str()));
+        let concerned: BTreeSet<&Owner> = concerned.map(|desired| &desired.owner).collect();
+        for desired in self.wanted_objects().filter(|desired| concerned.contains(&desired.owner)) {
+            if !is_claim(&desired.id) && !desired.id.runs_pods() {
+                continue;
+            }
+            for claim in claims([&desired.object()]) {
+                let named =
+                    all.keys().filter(|id| id.namespace == desired.id.namespace && claim.is(&id.name));
+                used.entry(desired.owner.clone()).or_default().extend(named);
+            }
+        }
+        used.retain(|_, ids| {
+            !ids.is_empty() && ids.iter().all(|id| all.get(*id).is_some_and(|claim| !claim.has_data))
+        });
+        let names = |ids: BTreeSet<&ObjectId>| -> BTreeSet<String> {
+            ids.into_iter().take(UNBOUND_MAX).map(|id| id.name.clone()).collect()
+        };
+        used.into_iter().map(|(owner, ids)| (owner, names(ids))).collect()
     }
 
     /// Sets the UIDs of the claims that users want deleted. Returns true if they have changed.

@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use qonnect_schema::ComponentRef;
 use qonnect_schema::api::{ComponentDetails, Details};
 use qonnect_schema::documents::details::Observed;
+use qonnect_schema::documents::offers::Offers;
 use qonnect_schema::features::{Feature, Features};
 use qonnect_schema::folder::Owner;
 
 use super::State;
 use super::ports::is_followed;
 use super::tracked::Tracked;
+use crate::facts::offers::Discovery;
 
 impl State {
     /// Returns the details of all components that have any, and the claims that no component needs any more. The
@@ -60,6 +62,13 @@ impl State {
             cluster_id: self.cluster_id.clone(),
             ..Details::default()
         }
+    }
+
+    /// Returns the kinds of the cluster, and which applications may write them.
+    pub fn offers(&self, discovery: &Discovery) -> Offers {
+        // People grant further rights to the accounts that they name.
+        let trusted = self.accounts.trusted.iter().chain(self.accounts.applications.keys());
+        discovery.offers(&self.allowed, trusted.cloned().collect())
     }
 
     /// Returns what manifests do not show of each component; `None` while that is unknown.

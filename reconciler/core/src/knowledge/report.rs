@@ -40,9 +40,9 @@ impl Knowledge {
             component_changes,
             stalled,
             events,
-            details,
+            details: _,
         } = report;
-        let known_details = self.details.get(cluster);
+        let (known_details, details) = (self.details.get(cluster), &self.details_after(cluster, report));
         state.incarnation != *incarnation
             || has_new_nodes(state, nodes.as_deref(), node_changes.as_ref())
             || state.measured != *measured
@@ -82,7 +82,8 @@ impl Knowledge {
         };
         let after = Arc::new(after);
         Arc::make_mut(&mut self.clusters).insert(cluster.into(), after.clone());
-        self.keep_details(cluster, Some(&report.details).filter(|details| **details != Details::default()));
+        let details = self.details_after(cluster, report);
+        self.keep_details(cluster, Some(&details).filter(|details| **details != Details::default()));
         self.remember_finished(&report.details);
         self.tell_of_components(cluster, &before.components, &after.components);
         self.remember_settled(&after.components);
@@ -91,6 +92,22 @@ impl Knowledge {
             self.tell_at(event.time, event.severity, &event.reason, event.regarding.clone(), &event.message);
         }
         CommandResult::Done
+    }
+
+    /// Returns the details after a report: with the offers that it does not repeat, and since when components are unschedulable.
+    ///
+    /// Older leads store neither. So this need not happen before the report enters the log, and the log holds offers only once.
+    fn details_after(&self, cluster: &str, report: &Report) -> Details {
+        let known = self.details.get(cluster);
+        let mut details = report.details.clone();
+        if details.offers.is_none() && report.component_changes.is_some() && details != Details::default() {
+            details.offers = known.and_then(|known| known.offers.clone());
+        }
+        for (name, unstarted) in &mut details.unstarted {
+            let since = known.and_then(|known| known.unstarted.get(name)?.since);
+            unstarted.since = unstarted.unschedulable.then(|| since.unwrap_or(self.now));
+        }
+        details
     }
 
     /// Records the details, which agents of version 1 do not send. A claim that the agent was asked to delete is forgotten when

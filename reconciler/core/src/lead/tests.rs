@@ -71,6 +71,8 @@ fn candidate(commit: &str, applications: &[&str]) -> Box<Candidate> {
         memory: Bytes(1 << 30),
         storage: Bytes(1 << 30),
         pods: 110,
+        labels: BTreeMap::new(),
+        taints: Vec::new(),
         extended: BTreeMap::new(),
         energy: None,
         price: None,

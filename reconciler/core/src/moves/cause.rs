@@ -5,7 +5,7 @@ use qonnect_schema::documents::placement::Cause;
 
 use super::Transition;
 use super::next::Rollout;
-use crate::placement::patience_ends;
+use crate::placement::has_failed;
 
 impl Rollout<'_> {
     pub(super) fn cause(&self, transition: &Transition) -> Cause {
@@ -33,12 +33,14 @@ impl Rollout<'_> {
         plan.is_some_and(|plan| plan.forced.contains(&self.component.name))
     }
 
-    /// Returns whether the component has been Stalled on a cluster for longer than the deadline of a move.
+    /// Returns whether the component has been Stalled on a cluster, or without a node there, for too long.
     fn has_failed(&self, on: &str) -> bool {
         let state = self.input.snapshot.clusters.get(on);
         let key = ComponentRef::new(self.application, &self.component.name);
-        let since = state.and_then(|state| state.failing.get(&key));
-        since.is_some_and(|since| patience_ends(*since, &self.input.revision.fleet.moves) <= self.now())
+        let cluster = self.input.revision.clusters.get(on).map(|cluster| &cluster.spec);
+        state.is_some_and(|state| {
+            has_failed(state, cluster, &key, &self.input.revision.fleet.moves, self.now())
+        })
     }
 
     /// Returns whether people have changed the application since its placement was decided.

@@ -38,9 +38,11 @@ pub fn next_deadline(snapshot: &SnapshotSpec, revision: &Revision) -> Option<Tim
         components.flat_map(move |(part, placed)| of_component(snapshot, revision, source, part, placed))
     });
     let of_clusters = clusters.values().flat_map(|state| of_cluster(state, &fleet.moves));
+    let growing = clusters.iter().filter_map(|(name, state)| Some((state, &documents.get(name)?.spec)));
+    let of_growth = growing.flat_map(|(state, spec)| state.awaiting_nodes(spec)).map(|(_, end)| end);
     let of_signals = signals.values().flat_map(|signals| of_signals(&signals.spec));
     let of_fleet = next_maintenance_change(*now, fleet);
-    let all = of_components.chain(of_clusters).chain(of_signals).chain(of_fleet);
+    let all = of_components.chain(of_clusters).chain(of_growth).chain(of_signals).chain(of_fleet);
     all.filter(|at| at > now).min()
 }
 
@@ -103,6 +105,7 @@ fn of_cluster(state: &ClusterState, moves: &Moves) -> impl Iterator<Item = Times
         release: _,
         mark: _,
         components: _,
+        // Counts for the growth of the cluster.
         details: _,
     } = state;
     let gives_up = failing.values().map(|since| patience_ends(*since, moves));

@@ -12,7 +12,8 @@
 //! | [`planner`] | plans everything, or again what a change touches; the result is a [`Plan`] |
 //! | [`answers`] | explanations, reports, comparisons, and plans for hypothetical changes |
 //!
-//! A cluster must pass the filters for tier, selector, taints, residency, cordon and lease ([`problem::filter`]). It must also pass those
+//! A cluster must pass the filters for tier, selector, taints, residency, cordon and lease ([`problem::filter`]), and for kinds,
+//! classes and quotas ([`problem::offers`]). It must also pass those
 //! that depend on the other components: capacity, latency, reserves and limits ([`solution::verdict`]). Of the clusters that are left, the
 //! objective function ([`fleet::objective`]) chooses the best.
 //!
@@ -51,6 +52,6 @@ pub(crate) use fleet::maintenance::next_change as next_maintenance_change;
 pub use fleet::requests::{PodCount, PodGroup, requests};
 pub use plan::{ApplicationPlan, Plan};
 pub use planner::{Planner, plan};
-pub(crate) use problem::narrow::patience_ends;
+pub(crate) use problem::narrow::{has_failed, patience_ends};
 pub use search::bound::Quality;
 pub use touched::Touched;

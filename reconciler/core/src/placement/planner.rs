@@ -13,6 +13,7 @@ use super::plan::{ApplicationPlan, OTHERS_MAX, Plan};
 use super::search::Effort;
 use super::search::{self, borda, relax};
 use super::touched::Touched;
+use crate::placement::fleet::needs::Need;
 use crate::placement::fleet::requests::requests;
 use crate::placement::problem::Problem;
 use crate::placement::search::bound::{self, Quality};
@@ -108,9 +109,16 @@ impl Planner {
         }
         let mut names = self.divided_otherwise(revision, snapshot, touched);
         names.extend(touched.applications.iter().cloned());
+        let mut brought = BTreeSet::new();
         for name in &names {
+            brought.extend(self.problem.brought_by(name).cloned());
             self.problem.grown.retain(|(application, _), _| application != name);
             self.reload(name, revision, snapshot, &mut dirty);
+            brought.extend(self.problem.brought_by(name).cloned());
+        }
+        for name in self.users_of(&brought) {
+            self.reload(&name, revision, snapshot, &mut dirty);
+            names.insert(name);
         }
         self.solution.guard(&self.problem);
         dirty.extend(self.waiting());
@@ -170,6 +178,15 @@ impl Planner {
         }
     }
 
+    /// Returns the applications that need any of these kinds and classes from others.
+    fn users_of(&self, brought: &BTreeSet<Need>) -> BTreeSet<String> {
+        if brought.is_empty() {
+            return BTreeSet::new();
+        }
+        let needs = |id: &ComponentId| !self.problem.components[*id].needs.of_others.is_disjoint(brought);
+        self.problem.live().filter(needs).map(|id| self.problem.application(id).name.clone()).collect()
+    }
+
     /// Starts to count the extended resources that touched applications request. If any of them was not counted before, returns the
     /// clusters that have extended resources, because these must be read again.
     fn newly_counted(
@@ -185,10 +202,12 @@ impl Planner {
         }
         let offers = |(name, cluster): &(&String, &Cluster)| {
             let reported = snapshot.clusters.get(*name).and_then(|state| state.nodes.as_ref());
-            match reported {
-                Some(nodes) => nodes.iter().any(|node| self.problem.extended.are_on(&node.allocatable)),
-                None => cluster.spec.nodes.iter().any(|node| !node.extended.is_empty()),
-            }
+            let mut added = cluster.spec.growth.iter().flat_map(|growth| &growth.nodes);
+            added.any(|node| !node.extended.is_empty())
+                || match reported {
+                    Some(nodes) => nodes.iter().any(|node| self.problem.extended.are_on(&node.allocatable)),
+                    None => cluster.spec.nodes.iter().any(|node| !node.extended.is_empty()),
+                }
         };
         let clusters = revision.clusters.iter().filter(offers);
         clusters.map(|(name, _)| name.clone()).collect()

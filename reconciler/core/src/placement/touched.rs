@@ -9,18 +9,19 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use qonnect_schema::api::{Details, NodeDetails};
 use qonnect_schema::documents::cluster::LatencyTable;
-use qonnect_schema::documents::details::Observed;
+use qonnect_schema::documents::details::{Observed, Unstarted};
 use qonnect_schema::documents::measured::Measured;
+use qonnect_schema::documents::offers::Offers;
 use qonnect_schema::documents::placement::{Arrival, Cause, ComponentPlacement, GaveUp, Move, PlacementSpec};
 use qonnect_schema::documents::snapshot::{ClusterState, ClusterStatus, ComponentStatus, Health, Node};
 use qonnect_schema::revision::{ApplicationSource, Revision};
 use qonnect_schema::units::Latency;
-use qonnect_schema::{Cluster, ClusterSpec, FleetSpec, Placement, SnapshotSpec};
+use qonnect_schema::{Cluster, ClusterSpec, ComponentRef, FleetSpec, Placement, SnapshotSpec};
 
 use crate::connectivity::access::is_closed;
 use crate::placement::fleet::maintenance::CurrentMaintenance;
 use crate::placement::fleet::signals::CurrentSignals;
-use crate::placement::problem::narrow::patience_ends;
+use crate::placement::problem::narrow::{has_failed, patience_ends};
 use crate::ties::Ties;
 
 /// The applications and clusters that are different since the last plan.
@@ -62,6 +63,7 @@ impl Touched {
             applications: gone.chain(changed).cloned().collect(),
         };
         touched.applications.extend(old.differences_in_failures(&new));
+        touched.applications.extend(old.differences_in_starts(&new));
         touched.applications.extend(differences_in_observations(before.1, now.1));
         Some(touched)
     }
@@ -146,6 +148,26 @@ impl<'a> Input<'a> {
         applications
     }
 
+    /// Returns the applications of components that have started or ceased to, or whose wait for a node is over.
+    fn differences_in_starts(&self, new: &Self) -> Vec<String> {
+        let [before, after] = [self, new].map(|input| {
+            let mut all = BTreeSet::new();
+            for (name, state) in input.states {
+                for (component, Unstarted { unbound, stuck, unschedulable: _, since: _ }) in state.unstarted()
+                {
+                    let spec = input.clusters.get(name).map(|cluster| &cluster.spec);
+                    let has_failed = has_failed(state, spec, component, &input.fleet.moves, input.now);
+                    all.insert((component, name, unbound, *stuck, has_failed));
+                }
+            }
+            all
+        });
+        before
+            .symmetric_difference(&after)
+            .map(|(component, ..)| component.application().to_owned())
+            .collect()
+    }
+
     /// Returns whether a moment lies between the two inputs.
     fn is_passed(&self, new: &Self, moment: Timestamp) -> bool {
         self.now < moment && moment <= new.now
@@ -183,13 +205,15 @@ fn differences_in_observations(old: &SnapshotSpec, new: &SnapshotSpec) -> Vec<St
         .collect()
 }
 
-/// Returns what decides the round trips of a cluster in its document.
+/// Returns what concerns all clusters in the document of one: its round trips, and whether the rules of pods name extended resources.
 fn location<'a>(
     (name, cluster): (&'a String, &'a Cluster),
-) -> (&'a String, &'a Option<String>, &'a LatencyTable) {
+) -> (&'a String, &'a Option<String>, &'a LatencyTable, bool) {
     let ClusterSpec {
         region,
         latency,
+        extended_resource_toleration,
+        growth: _,
         tier: _,
         taints: _,
         ingress: _,
@@ -206,7 +230,7 @@ fn location<'a>(
         node_ports: _,
         limits: _,
     } = &cluster.spec;
-    (name, region, latency)
+    (name, region, latency, *extended_resource_toleration)
 }
 
 /// Returns the round trips that agents have measured, by cluster.
@@ -233,11 +257,16 @@ fn are_alike<T>(old: Option<T>, new: Option<T>, alike: impl Fn(T, T) -> bool) ->
 fn have_same_condition(old: &ClusterState, new: &ClusterState) -> bool {
     let (old_status, old_nodes, old_ready) = condition(old);
     let (status, nodes, ready) = condition(new);
-    old_status == status && old_nodes == nodes && old_ready.eq(ready)
+    old_status == status && old_nodes == nodes && old_ready.eq(ready) && stuck(old).eq(stuck(new))
 }
 
-/// The nodes of a cluster, and their details.
-type ReportedNodes<'a> = (&'a Option<Vec<Node>>, &'a Option<BTreeMap<String, NodeDetails>>);
+fn stuck(state: &ClusterState) -> impl Iterator<Item = &ComponentRef> {
+    state.unstarted().filter(|(_, unstarted)| unstarted.stuck).map(|(component, _)| component)
+}
+
+/// The nodes of a cluster, their details, and what it offers beside them.
+type ReportedNodes<'a> =
+    (&'a Option<Vec<Node>>, &'a Option<BTreeMap<String, NodeDetails>>, &'a Option<Arc<Offers>>);
 
 /// Returns what planning reads of the state of a cluster: its status, its nodes, and the components that it reports Ready.
 fn condition(state: &ClusterState) -> (ClusterStatus, ReportedNodes<'_>, impl Iterator<Item = (&str, &str)>) {
@@ -262,6 +291,7 @@ fn condition(state: &ClusterState) -> (ClusterStatus, ReportedNodes<'_>, impl It
         details:
             Details {
                 nodes: node_details,
+                offers,
                 features: _,
                 components: _,
                 kept_claims: _,
@@ -272,6 +302,8 @@ fn condition(state: &ClusterState) -> (ClusterStatus, ReportedNodes<'_>, impl It
                 measuring: _,
                 // Compared by `differences_in_observations`.
                 observed: _,
+                // Compared by `stuck` and `differences_in_starts`.
+                unstarted: _,
             },
     } = state;
     let ready = components.iter().filter_map(|status| {
@@ -286,7 +318,7 @@ fn condition(state: &ClusterState) -> (ClusterStatus, ReportedNodes<'_>, impl It
         } = status;
         (*health == Health::Ready).then_some((application.as_str(), component.as_str()))
     });
-    (*status, (nodes, node_details), ready)
+    (*status, (nodes, node_details, offers), ready)
 }
 
 /// The parts of a placement that planning reads: its cluster, the cluster that it is leaving, whether its move was rolled back, the

@@ -1,11 +1,26 @@
 //! Binds PersistentVolumeClaims and assigns addresses to load balancers, both at once.
 
+use qonnect_schema::layout::SIMULATED;
 use serde_json::json;
 
-use super::workload::MANAGER;
+use super::workload::{MANAGER, write};
+use crate::objects;
 use crate::pointer::text;
 use crate::state::State;
 use crate::store::Key;
+
+/// Creates the class by which agents know that this cluster takes claims and Ingresses of any class.
+pub(super) fn create_class(state: &mut State) {
+    let key = state.key("storageclasses.storage.k8s.io", "", "simulated");
+    let write = write(state, &key).expect("storage classes are built in");
+    let class = json!({
+        "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": SIMULATED,
+        "metadata": {"name": "simulated", "annotations": {SIMULATED: "true"}},
+    });
+    objects::create(state, &write, class)
+        .inspect_err(|error| tracing::warn!(?error, "the storage class is not valid"))
+        .ok();
+}
 
 pub(super) fn bind(state: &mut State, key: &Key) {
     let Some(claim) = state.store.get(key).cloned() else { return };

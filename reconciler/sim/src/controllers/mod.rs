@@ -37,6 +37,7 @@ pub(super) fn first_objects(cluster: &ClusterSpec) -> State {
         create_namespace(&mut state, name);
     }
     nodes::register(&mut state, cluster);
+    claims::create_class(&mut state);
     state
 }
 

@@ -69,6 +69,12 @@ fn node(cluster: &ClusterSpec, declared: &DeclaredNode, name: &str) -> Value {
             },
         },
     });
+    for (key, value) in &declared.labels {
+        node["metadata"]["labels"][key] = value.as_str().into();
+    }
+    if !declared.taints.is_empty() {
+        node["spec"]["taints"] = json!(declared.taints);
+    }
     // Agents read these facts from labels or annotations.
     let facts = [
         ("qonnect.io/energy", declared.energy.or(defaults.energy).map(|rate| rate.to_string())),

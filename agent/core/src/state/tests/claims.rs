@@ -24,3 +24,23 @@ fn a_component_at_zero_is_ready_without_a_volume() {
         assert_eq!(status.health, health, "{status:?}");
     }
 }
+
+#[test]
+fn claims_are_unbound_until_one_of_them_has_had_a_volume() {
+    let set = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db", "namespace": "shop"},
+        "spec": {"volumeClaimTemplates": [{"metadata": {"name": "data"}}]}});
+    let mut state = State::default();
+    state.adopt(release(1, vec![wanted("db", set)], &[]));
+    let mut unbound_with = |name: &str, claim: Value| {
+        state.observe_dependent(
+            &crate::lineage::core_object("PersistentVolumeClaim", "shop", name),
+            Some(&claim),
+        );
+        state.unbound_claims().into_values().flatten().collect::<Vec<_>>()
+    };
+    assert_eq!(unbound_with("data-db-0", json!({"status": {"phase": "Pending"}})), ["data-db-0"]);
+    assert!(
+        unbound_with("data-db-1", json!({"spec": {"volumeName": "v"}, "status": {"phase": "Lost"}}))
+            .is_empty()
+    );
+}

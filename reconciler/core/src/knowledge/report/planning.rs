@@ -113,6 +113,8 @@ fn inputs<'a>(knowledge: &'a Knowledge, cluster: &str) -> Option<impl PartialEq 
         refused_node_ports,
         nodes,
         observed,
+        offers,
+        unstarted,
         // These count only for moves.
         components: _,
         // These are for readers.
@@ -120,7 +122,16 @@ fn inputs<'a>(knowledge: &'a Knowledge, cluster: &str) -> Option<impl PartialEq 
         cluster_id: _,
         measuring: _,
     } = &**knowledge.details.get(cluster)?;
-    Some((features, node_addresses, internal_addresses, refused_node_ports, nodes, observed, offers, unstarted))
+    Some((
+        features,
+        node_addresses,
+        internal_addresses,
+        refused_node_ports,
+        nodes,
+        observed,
+        offers,
+        unstarted,
+    ))
 }
 
 fn differs(old: &ClusterState, new: &ClusterState, is_moving: bool) -> bool {

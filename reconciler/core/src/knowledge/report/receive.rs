@@ -115,6 +115,9 @@ fn keep_unknown(details: &mut Details, known: &Details) {
         kept_claims: _,
         refused_node_ports: _,
         measuring: _,
+        // The state machine completes these.
+        offers: _,
+        unstarted: _,
     } = details;
     if nodes.is_none() {
         nodes.clone_from(&known.nodes);
@@ -137,7 +140,7 @@ fn keep_unknown(details: &mut Details, known: &Details) {
 mod tests {
     use jiff::Timestamp;
     use qonnect_schema::api::Registration;
-    use qonnect_schema::documents::details::{ComponentDetails, Observed};
+    use qonnect_schema::documents::details::{ComponentDetails, Observed, Unstarted};
     use qonnect_schema::documents::placement::ComponentPlacement;
     use qonnect_schema::units::Latency;
     use qonnect_schema::{Placement, PlacementSpec};
@@ -232,6 +235,16 @@ mod tests {
     }
 
     #[test]
+    fn offers_last_until_a_full_report_lacks_them() {
+        let mut knowledge = reported(Details { offers: Some(Default::default()), ..details() });
+        let changes = Some(qonnect_schema::api::ComponentChanges::between(&[], &[]));
+        send(&mut knowledge, "a", Report { component_changes: changes, ..report(1, 2, details()) });
+        assert!(knowledge.details["a"].offers.is_some());
+        send(&mut knowledge, "a", report(1, 3, details()));
+        assert!(knowledge.details["a"].offers.is_none());
+    }
+
+    #[test]
     fn only_the_cluster_of_a_job_can_say_that_it_has_succeeded() {
         let mut knowledge = reported(details());
         register(&mut knowledge, "b", 1);
@@ -251,7 +264,11 @@ mod tests {
     #[test]
     fn leads_of_version_2_get_the_same_hash() {
         let older = reported(Details { cluster_id: None, observed: None, ..details() });
-        assert!(reported(details()).hashes().eq(older.hashes()));
+        let waits = Unstarted { unschedulable: true, ..Unstarted::default() };
+        let unstarted = [("shop/db".into(), waits)].into();
+        let newer = reported(Details { offers: Some(Default::default()), unstarted, ..details() });
+        assert!(newer.hashes().eq(older.hashes()));
+        assert_eq!(newer.details["a"].unstarted.values().next().unwrap().since, Some(newer.now));
     }
 
     #[test]

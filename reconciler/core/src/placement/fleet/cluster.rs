@@ -3,20 +3,20 @@
 //! A rate comes from the first of these that has it: a valid signal, the node itself (its label, or its entry in the
 //! `Cluster` document until an agent has reported), the defaults of the cluster, the defaults of the fleet.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use jiff::Timestamp;
-use qonnect_schema::Cluster;
-use qonnect_schema::api::NodeDetails;
-use qonnect_schema::documents::cluster::DeclaredNode;
+use qonnect_schema::documents::cluster::{DeclaredNode, Taint};
 use qonnect_schema::documents::fleet::FleetDefaults;
+use qonnect_schema::documents::offers::Offers;
 use qonnect_schema::documents::snapshot::{ClusterState, ClusterStatus, Node};
-use qonnect_schema::scheduling;
+use qonnect_schema::{Cluster, ComponentRef, scheduling};
 
 use super::maintenance::CurrentMaintenance;
 use super::nodes::{KnownRules, NodeSets, PlannedNode, SeenNode};
 use super::raw::Raw;
+use super::requests::PodCount;
 use super::resources::{Amounts, ExtendedResources, RESOURCES, sum_and_largest};
 use super::signals::{ClusterSignals, CurrentSignals, PowerModel};
 
@@ -29,7 +29,8 @@ pub(crate) struct PlannedCluster {
     pub(crate) is_closed: bool,
     /// The end of the current maintenance, if there is one.
     pub(crate) maintenance: Option<Timestamp>,
-    /// The nodes that are ready. Those without taints come first; nodes that are alike in this are in the order of names.
+    /// The nodes that are ready, and those that the cluster may add. Those without taints come first; of nodes that are alike in this,
+    /// those that exist, in the order of names.
     pub(crate) nodes: Vec<PlannedNode>,
     /// Which of these nodes take which pods.
     pub(crate) sets: NodeSets,
@@ -50,11 +51,17 @@ pub(crate) struct PlannedCluster {
     pub(crate) largest: Amounts,
     /// For each resource, what is free on all open nodes together.
     pub(crate) sum: Amounts,
+    /// If the cluster may add nodes: what is free on those that exist.
+    existing: Option<Amounts>,
+    pub(crate) offers: Option<Arc<Offers>>,
+    /// The components that cannot start here.
+    pub(crate) stuck: BTreeSet<ComponentRef>,
 }
 
 /// Nodes of a cluster with the same size and the same rates.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct NodeType {
+    /// Without the nodes that the cluster may add, so it may be zero.
     pub(crate) count: u32,
     pub(crate) allocatable: Amounts,
     /// Currency per node-hour.
@@ -71,6 +78,46 @@ pub(crate) fn known_nodes(cluster: &Cluster, state: Option<&ClusterState>) -> Ve
     reported.unwrap_or_else(|| cluster.spec.nodes.iter().flat_map(DeclaredNode::nodes).collect())
 }
 
+/// Returns the known nodes in the order of names, and then those that the cluster may add.
+fn seen_nodes(cluster: &Cluster, state: Option<&ClusterState>) -> Vec<SeenNode> {
+    let spec = &cluster.spec;
+    let seen = |node: Node, taints: &[Taint], has_all_labels: bool| SeenNode {
+        taints: scheduling::keeps_new_pods_off(&node, taints),
+        has_all_labels,
+        admits_extended: spec.extended_resource_toleration,
+        is_added: false,
+        node,
+    };
+    let mut all = Vec::new();
+    match state.filter(|state| state.nodes.is_some()) {
+        Some(reported) => {
+            let mut nodes = known_nodes(cluster, state);
+            nodes.sort_by(|a, b| a.name.cmp(&b.name));
+            spec.limits.apply(&mut nodes);
+            let details = reported.details.nodes.as_ref();
+            for node in nodes {
+                let own = details.and_then(|details| details.get(&node.name));
+                let taints =
+                    own.into_iter().flat_map(|own| &own.taints).filter_map(|taint| taint.parse().ok());
+                let taints: Vec<Taint> = taints.collect();
+                all.push(seen(node, &taints, details.is_some() && own.is_none_or(|own| !own.more_labels)));
+            }
+        }
+        None => {
+            for declared in &spec.nodes {
+                all.extend(declared.nodes().map(|node| seen(node, &declared.taints, false)));
+            }
+            all.sort_by(|a, b| a.node.name.cmp(&b.node.name));
+        }
+    }
+    if let Some(growth) = &spec.growth {
+        let existing: Vec<Node> = all.iter().map(|seen| seen.node.clone()).collect();
+        let added = growth.added(&existing, &spec.limits).into_iter();
+        all.extend(added.map(|(node, pool)| SeenNode { is_added: true, ..seen(node, &pool.taints, false) }));
+    }
+    all
+}
+
 impl PlannedCluster {
     pub(crate) fn new(
         cluster: &Cluster,
@@ -83,6 +130,7 @@ impl PlannedCluster {
     ) -> Self {
         let ClusterSignals { price, power, processor, pue, intensity, egress } =
             signals.of(cluster, defaults);
+        let unstarted = state.into_iter().flat_map(|state| state.unstarted());
         let mut info = Self {
             name: cluster.name().to_owned(),
             document: cluster.clone(),
@@ -100,25 +148,24 @@ impl PlannedCluster {
             egress,
             largest: [0; RESOURCES],
             sum: [0; RESOURCES],
+            existing: None,
+            offers: state.and_then(|state| state.details.offers.clone()),
+            stuck: unstarted.filter(|(_, unstarted)| unstarted.stuck).map(|(name, _)| name.clone()).collect(),
         };
-        let mut nodes = known_nodes(cluster, state);
-        nodes.sort_by(|a, b| a.name.cmp(&b.name));
-        if state.is_some_and(|state| state.nodes.is_some()) {
-            cluster.spec.limits.apply(&mut nodes);
-        }
-        // These describe reported nodes only.
-        let reported = state.filter(|state| state.nodes.is_some());
-        let details = reported.and_then(|state| state.details.nodes.as_ref());
-        for node in nodes {
-            let rates = &cluster.spec.defaults;
+        for seen in seen_nodes(cluster, state) {
+            let (node, rates) = (&seen.node, &cluster.spec.defaults);
             let node_type = NodeType {
-                count: 1,
+                count: u32::from(!seen.is_added),
                 allocatable: extended.amounts(&node.allocatable),
                 price: price.unwrap_or_else(|| node.price.or(rates.price).unwrap_or(defaults.price).0),
                 energy: node.energy.or(rates.energy).unwrap_or(defaults.energy).0,
                 bandwidth: node.bandwidth.or(rates.bandwidth).unwrap_or(defaults.bandwidth).0,
             };
-            info.add_node(node, details, extended, node_type);
+            info.add_node(seen, extended, node_type);
+        }
+        if info.nodes.iter().any(|node| node.seen.is_added) {
+            let existing = info.nodes.iter().filter(|node| !node.seen.is_added);
+            info.existing = Some(sum_and_largest(existing.map(|node| &node.free)).0);
         }
         info.sets = NodeSets::new(&mut info.nodes, rules);
         (info.sum, info.largest) = sum_and_largest(info.open_nodes().iter().map(|node| &node.free));
@@ -149,6 +196,9 @@ impl PlannedCluster {
             unready: _,
             largest: _,
             sum: _,
+            existing: _,
+            offers: _,
+            stuck: _,
         } = self;
         let bits = |power: &Option<PowerModel>| {
             power.map_or([u64::MAX; 2], |PowerModel { idle_watts, max_watts }| {
@@ -179,33 +229,31 @@ impl PlannedCluster {
         &self.nodes[..self.sets.open]
     }
 
-    /// Adds a node. `details` are those of all nodes, if the agent reports them.
-    fn add_node(
-        &mut self,
-        node: Node,
-        details: Option<&BTreeMap<String, NodeDetails>>,
-        extended: &ExtendedResources,
-        node_type: NodeType,
-    ) {
-        let alike = |known: &NodeType| NodeType { count: 1, ..*known } == node_type;
+    /// Returns the millionths that break a tie in favour of room that exists: one where other components may have taken that room, and
+    /// two where it is too small for these pods alone.
+    pub(crate) fn reluctance(&self, pods: &[(PodCount, Amounts)]) -> i64 {
+        let Some(existing) = &self.existing else { return 0 };
+        let times =
+            |count: &PodCount| if let PodCount::Replicas(count) = count { u64::from(*count) } else { 1 };
+        let wanted = |i: usize| {
+            pods.iter().map(|(count, pod)| pod[i].saturating_mul(times(count))).fold(0, u64::saturating_add)
+        };
+        1 + i64::from((0..RESOURCES).any(|i| wanted(i) > existing[i]))
+    }
+
+    fn add_node(&mut self, seen: SeenNode, extended: &ExtendedResources, node_type: NodeType) {
+        let alike = |known: &NodeType| NodeType { count: node_type.count, ..*known } == node_type;
         let index = self.node_types.iter().position(alike).unwrap_or(self.node_types.len());
         match self.node_types.get_mut(index) {
-            Some(known) => known.count += 1,
+            Some(known) => known.count += node_type.count,
             None => self.node_types.push(node_type),
         }
-        if !node.ready {
-            self.unready.push(node.name);
+        if !seen.node.ready {
+            self.unready.push(seen.node.name);
             return;
         }
-        let foreign = extended.amounts(&node.foreign);
+        let foreign = extended.amounts(&seen.node.foreign);
         let free = std::array::from_fn(|i| node_type.allocatable[i].saturating_sub(foreign[i]));
-        let own = details.and_then(|details| details.get(&node.name));
-        let taints = own.into_iter().flat_map(|own| &own.taints).filter_map(|taint| taint.parse().ok());
-        let seen = SeenNode {
-            taints: scheduling::keeps_new_pods_off(&node, &taints.collect::<Vec<_>>()),
-            has_all_labels: details.is_some() && own.is_none_or(|own| !own.more_labels),
-            node,
-        };
         self.nodes.push(PlannedNode { free, node_type: index, seen: Arc::new(seen) });
     }
 }

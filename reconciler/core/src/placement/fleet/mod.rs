@@ -6,6 +6,7 @@ pub(super) mod labels;
 pub(super) mod latency;
 pub(super) mod limit;
 pub(super) mod maintenance;
+pub(super) mod needs;
 pub(super) mod nodes;
 pub(super) mod objective;
 pub(super) mod pack;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use qonnect_schema::documents::cluster::{Taint, TaintEffect};
 use qonnect_schema::documents::snapshot::Node;
-use qonnect_schema::scheduling::{Kind, Labels, NodeRules, PodRule};
+use qonnect_schema::scheduling::{Kind, Labels, NodeRules, PodRule, Unfit};
 
 use super::resources::{Amounts, RESOURCES, holds, take};
 use crate::placement::ids::{Id, IdVec, RulesId};
@@ -31,6 +31,10 @@ pub(crate) struct SeenNode {
     pub(crate) taints: Vec<Taint>,
     /// False if the node may have more labels than are known.
     pub(crate) has_all_labels: bool,
+    /// True if its cluster lets pods tolerate the taints of the extended resources that they request.
+    pub(crate) admits_extended: bool,
+    /// True if the node does not exist, and its cluster would add it.
+    pub(crate) is_added: bool,
 }
 
 impl SeenNode {
@@ -38,6 +42,14 @@ impl SeenNode {
         match self.has_all_labels {
             true => Labels::all(&self.node),
             false => Labels::some(&self.node),
+        }
+    }
+
+    /// Returns whether the node takes new pods with these rules, or the first reason against it.
+    pub(crate) fn check(&self, rules: &NodeRules) -> Result<(), Unfit> {
+        match self.admits_extended {
+            true => rules.check(&rules.not_admitted(&self.taints), &self.labels()),
+            false => rules.check(&self.taints, &self.labels()),
         }
     }
 
@@ -181,7 +193,7 @@ impl NodeSet {
         };
         let between = rules.between.iter().map(|rule| Domains::new(nodes, rules, rule));
         Self {
-            takes: that(&|seen| rules.check(&seen.taints, &seen.labels()).is_ok()),
+            takes: that(&|seen| seen.check(rules).is_ok()),
             keeps: that(&|seen| rules.stay(&seen.taints)),
             between: between.collect(),
         }
@@ -288,7 +300,7 @@ impl Domains {
         if let Kind::Spread { ignores_taints, ignores_selector, .. } = kind {
             let counts = |seen: &SeenNode| {
                 (*ignores_selector || rules.select(&seen.labels()))
-                    && (*ignores_taints || rules.check(&seen.taints, &seen.labels()).is_ok())
+                    && (*ignores_taints || seen.check(rules).is_ok())
             };
             let nodes = nodes.iter().zip(&of).filter(|(node, _)| counts(&node.seen));
             counted = nodes.filter_map(|(_, domain)| *domain).collect();

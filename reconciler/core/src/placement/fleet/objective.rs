@@ -153,7 +153,11 @@ pub(crate) fn raw(pods: &[(PodCount, Amounts)], cluster: &PlannedCluster) -> Raw
         let large_enough = |nodes: &&NodeType| holds(&nodes.allocatable, pod);
         let some_hold_it = cluster.node_types.iter().any(|nodes| large_enough(&nodes));
         let (mut one, mut all_nodes) = (Raw::default(), 0.0);
-        for nodes in cluster.node_types.iter().filter(|nodes| !some_hold_it || large_enough(nodes)) {
+        let counted_types = || cluster.node_types.iter().filter(|nodes| !some_hold_it || large_enough(nodes));
+        // Nodes that the cluster may add count only if none exists for the pod.
+        let least = u32::from(counted_types().all(|nodes| nodes.count == 0));
+        for nodes in counted_types() {
+            let nodes = &NodeType { count: nodes.count.max(least), ..*nodes };
             let pod = Pod::new(pod, &nodes.allocatable);
             for objective in OBJECTIVES {
                 if let Formula::Sum(of) | Formula::Mean(of) = objective.definition().formula {

@@ -82,7 +82,7 @@ fn mounted<'a>(workload: &'a Value, manifests: &'a [Manifest]) -> impl Iterator<
 }
 
 /// Returns the pods of an object, if it is a workload with any.
-fn workload(object: &Value) -> Option<PodGroup> {
+pub(super) fn workload(object: &Value) -> Option<PodGroup> {
     let id = ObjectId::of(object)?;
     let number = |pointer, default| {
         object

@@ -23,7 +23,7 @@ impl PlannedCluster {
         let (mut takers, mut refused) = (Vec::new(), BTreeMap::<Unfit, Vec<&str>>::new());
         for (node, free) in self.nodes.iter().zip(free) {
             let name = node.seen.node.name.as_str();
-            match rules.check(&node.seen.taints, &node.seen.labels()) {
+            match node.seen.check(rules) {
                 Ok(()) => takers.push((name, *free)),
                 Err(unfit) => refused.entry(unfit).or_default().push(name),
             }

@@ -141,11 +141,12 @@ impl Problem {
         }
     }
 
-    /// Returns whether a component may not go to a cluster for now, whatever else is planned: it did not become Ready there, or
-    /// another part of the same component has pods there.
+    /// Returns whether a component may not go to a cluster for now, whatever else is planned: it did not become Ready there,
+    /// another part of the same component has pods there, or the cluster lacks something.
     pub(crate) fn is_barred(&self, component: ComponentId, cluster: ClusterId) -> bool {
         self.components[component].gave_up.is_some_and(|(failed, _)| failed == cluster)
             || self.part_on(component, cluster).is_some()
+            || self.lack(component, cluster).is_some()
     }
 
     /// Returns the other part of the same component that has pods on a cluster.

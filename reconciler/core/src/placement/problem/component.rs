@@ -1,10 +1,13 @@
 //! A component as planning reads it: its requests, the cluster that it runs on, and its relations to other components.
 
+use std::collections::BTreeSet;
+
 use jiff::Timestamp;
 
 use super::bond::Bond;
 use super::call::Call;
 use crate::placement::fleet::limit::Usage;
+use crate::placement::fleet::needs::{Need, Needs};
 use crate::placement::fleet::nodes::KnownRules;
 use crate::placement::fleet::pack::PodSet;
 use crate::placement::fleet::requests::{PodCount, PodGroup};
@@ -29,6 +32,9 @@ pub(crate) struct PlannedComponent {
     pub(crate) per_node: Amounts,
     /// For each resource, the largest request of one of these pods.
     pub(crate) largest: Amounts,
+    pub(crate) needs: Needs,
+    /// The kinds and classes that it brings to its cluster.
+    pub(crate) brings: BTreeSet<Need>,
     /// The cluster that it runs on, or is moving to.
     pub(crate) home: Option<ClusterId>,
     /// The name of the cluster that it runs on, if the revision has no such cluster.
@@ -101,6 +107,8 @@ impl PlannedComponent {
             total,
             per_node,
             largest,
+            needs: Needs::default(),
+            brings: BTreeSet::new(),
             home: None,
             unknown_home: None,
             leaving: None,

@@ -232,7 +232,8 @@ impl FeasibleClusters {
             false => Arc::new(ClusterSet::new(admitted.iter().copied().filter(large_enough).collect())),
         };
         let row = feasible.row(pods, groups, clusters);
-        entry.costs = entry.clusters.iter().map(|cluster| scales.own(&row[*cluster])).collect();
+        let cost = |cluster: &ClusterId| scales.own(&row[*cluster]) + clusters[*cluster].reluctance(groups);
+        entry.costs = entry.clusters.iter().map(cost).collect();
         entry.least = entry.costs.iter().copied().min().unwrap_or(0);
         let index = feasible.vacant.pop().unwrap_or_else(|| {
             feasible.entries.push(Feasible::default());
@@ -323,7 +324,7 @@ impl FeasibleClusters {
                 (&before[entry.key.admission], &self.admissions[entry.key.admission].clusters);
             let admits = admitted.position(id).is_some();
             let cost = (admits && has_large_nodes(cluster, (groups, rules)))
-                .then(|| entry.scales.own(&objective::raw(groups, cluster)));
+                .then(|| entry.scales.own(&objective::raw(groups, cluster)) + cluster.reluctance(groups));
             // Entries that shared the set of the admission before go on sharing it.
             let shared = Arc::ptr_eq(&entry.clusters, before) && admits == cost.is_some();
             entry.set(id, cost, shared.then_some(admitted));

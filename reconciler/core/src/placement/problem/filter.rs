@@ -11,6 +11,7 @@ use qonnect_schema::{PartName, scheduling};
 
 use super::Problem;
 use super::bond::Kind;
+use super::offers::Lack;
 use crate::placement::fleet::cluster::PlannedCluster;
 use crate::placement::fleet::labels::{self, Unmet};
 use crate::placement::ids::{ClusterId, ComponentId};
@@ -37,6 +38,7 @@ pub(crate) enum Refused<'a> {
     Maintenance(Timestamp),
     Fenced,
     Silent(ClusterStatus),
+    Lacks(Lack<'a>),
     /// The component runs on the cluster `home`, which does not answer. It stays there until that cluster is lost.
     Pinned {
         home: &'a str,
@@ -170,14 +172,15 @@ pub(crate) fn is_pinned(problem: &Problem, component: ComponentId, home: Cluster
         && refused_there(problem, component, home).is_none()
 }
 
-/// Returns the first filter from `Tier` to `Lease` that refuses a cluster to a component.
+/// Returns the first filter from `Tier` to `Quota` that refuses a cluster to a component.
 pub(crate) fn refused_there(
     problem: &Problem,
     component: ComponentId,
     cluster: ClusterId,
 ) -> Option<Refused<'_>> {
     let runs = problem.components[component].home == Some(cluster);
-    Requirements::of(problem, component).refused(&problem.clusters[cluster], runs)
+    let refused = Requirements::of(problem, component).refused(&problem.clusters[cluster], runs);
+    refused.or_else(|| problem.lack(component, cluster).map(Refused::Lacks))
 }
 
 impl Refused<'_> {
@@ -187,6 +190,7 @@ impl Refused<'_> {
             Self::Tier { is, wanted } => {
                 (Filter::Tier, format!("wants tier {}, is {is}", wanted.join(" or ")))
             }
+            Self::Lacks(lack) => return lack.refusal(),
             Self::Selector(unmet) => (Filter::Selector, unmet.message()),
             Self::Taint(taint) => (Filter::Taint, format!("does not tolerate the taint {taint}")),
             Self::Residency { is, allowed } => {

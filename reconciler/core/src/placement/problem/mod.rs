@@ -12,6 +12,7 @@ pub(super) mod feasible;
 pub(super) mod filter;
 pub(super) mod headroom;
 pub(super) mod narrow;
+pub(super) mod offers;
 pub(super) mod parts;
 pub(super) mod usage;
 
@@ -22,7 +23,7 @@ use qonnect_schema::documents::application::{Component, Strategy};
 use qonnect_schema::documents::fleet::Domain;
 use qonnect_schema::documents::snapshot::{ClusterState, Health};
 use qonnect_schema::revision::{ApplicationSource, Revision};
-use qonnect_schema::{Cluster, FleetSpec, SnapshotSpec};
+use qonnect_schema::{Cluster, FleetSpec, SnapshotSpec, layout};
 
 use crate::connectivity::access::is_closed;
 use crate::finished::{Finished, is_finished, is_over};
@@ -30,6 +31,7 @@ use crate::placement::fleet::cluster::PlannedCluster;
 use crate::placement::fleet::latency::Latencies;
 use crate::placement::fleet::limit::{Limits, Usage};
 use crate::placement::fleet::maintenance::CurrentMaintenance;
+use crate::placement::fleet::needs::{Brought, Needs};
 use crate::placement::fleet::nodes::KnownRules;
 use crate::placement::fleet::objective::{self, Scales};
 use crate::placement::fleet::raw::Raw;
@@ -37,7 +39,7 @@ use crate::placement::fleet::requests::{PodGroup, proxies, requests};
 use crate::placement::fleet::resources::ExtendedResources;
 use crate::placement::fleet::signals::CurrentSignals;
 use crate::placement::ids::{ApplicationId, ClusterId, ComponentId, Id, IdVec, Ids};
-use crate::ties::{Caution, Ties};
+use crate::ties::{self, Caution, Ties};
 use bond::Topology;
 use component::PlannedComponent;
 use feasible::FeasibleClusters;
@@ -61,6 +63,8 @@ pub(crate) struct Problem {
     pub(crate) topologies: Vec<Topology>,
     /// For each cluster, the components that it reports Ready, as `(application, component)`.
     ready: IdVec<ClusterId, BTreeSet<(String, String)>>,
+    /// The applications that bring kinds or classes.
+    bringers: BTreeSet<ApplicationId>,
     /// The ids of removed applications, which new applications with as many components reuse.
     vacant: Vec<ApplicationId>,
     /// The number of applications that must survive the loss of a cluster or region.
@@ -132,6 +136,7 @@ impl Problem {
             applications: IdVec::default(),
             names: BTreeMap::new(),
             components: IdVec::default(),
+            bringers: BTreeSet::new(),
             vacant: Vec::new(),
             guarded: 0,
             grown: BTreeMap::new(),
@@ -139,6 +144,11 @@ impl Problem {
         for (name, source) in &revision.applications {
             problem.add(name, source, pods.remove(name).unwrap_or_default(), snapshot);
         }
+        // An application that was added later may bring what a component lacks.
+        let lacks =
+            |id: &ComponentId| problem.components[*id].home.is_some_and(|home| problem.is_stuck(*id, home));
+        let stuck: Vec<ComponentId> = problem.live().filter(lacks).collect();
+        stuck.into_iter().for_each(|id| problem.update_home(id));
         problem
     }
 
@@ -157,7 +167,8 @@ impl Problem {
     /// Adds an application whose pods are known.
     fn add(&mut self, name: &str, whole: &Arc<ApplicationSource>, mut pods: Pods, snapshot: &SnapshotSpec) {
         let divided = &parts::divide(whole, |component| self.extent(name, whole, component, snapshot));
-        let source = &narrow::application(name, divided, &self.fleet, snapshot);
+        let source = &narrow::application(self, name, divided, snapshot);
+        let brought = Brought::by(whole.manifests.values().flatten().map(|manifest| &manifest.object));
         let spec = &source.application.spec;
         let count = spec.components.len();
         let same_size = |id: &ApplicationId| self.applications[*id].components.len() == count;
@@ -179,6 +190,7 @@ impl Problem {
         let application = reused.unwrap_or(Id::new(self.applications.len()));
         self.applications.set(application, info);
         self.names.insert(name.to_owned(), application);
+        self.bringers.extend((!brought.named.is_empty()).then_some(application));
         if !Arc::ptr_eq(whole, divided) {
             pods = requests(divided);
         }
@@ -186,6 +198,11 @@ impl Problem {
         let finished = snapshot.finished.get(name).unwrap_or(&nothing);
         if !finished.is_empty() {
             pods = requests(&unfinished(divided, finished));
+        }
+        for group in pods.values_mut().flatten().filter(|group| !group.pod.extended.is_empty()) {
+            if self.clusters.iter().any(|cluster| cluster.document.spec.extended_resource_toleration) {
+                group.rules.request(&group.pod);
+            }
         }
         self.learn_rules(&pods);
         let mut positions: Vec<usize> = (0..count).collect();
@@ -196,6 +213,11 @@ impl Problem {
             groups.extend(proxies(&self.fleet, source, position));
             let mut component =
                 PlannedComponent::new(id, application, position, &groups, &self.extended, &self.rules);
+            let own = source.objects(name).filter(|object| !is_finished(finished, name, object));
+            component.needs = Needs::of(own, source.objects(layout::SHARED), source.namespace(), &brought);
+            if !brought.named.is_empty() {
+                component.brings = Brought::by(ties::objects(source, name)).named;
+            }
             component.data = Ties::Snapshot(snapshot).data(source, name).into();
             component.caution = Caution::of(snapshot, source, name);
             component.is_finished =
@@ -260,6 +282,7 @@ impl Problem {
                 (idle.home, idle.leaving, idle.unknown_home, idle.gave_up) = (None, None, None, None);
                 (idle.pod_sets, idle.calls, idle.bonds) = (Vec::new(), Vec::new(), Vec::new());
             }
+            self.bringers.remove(&application);
             self.vacant.push(application);
         }
     }

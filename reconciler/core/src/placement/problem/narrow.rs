@@ -6,21 +6,22 @@ use jiff::{SignedDuration, Timestamp};
 use qonnect_schema::documents::application::{Component, LabelOperator, LabelRequirement};
 use qonnect_schema::documents::fleet::Moves;
 use qonnect_schema::documents::placement::ComponentPlacement;
-use qonnect_schema::documents::snapshot::ClusterStatus;
+use qonnect_schema::documents::snapshot::{ClusterState, ClusterStatus};
 use qonnect_schema::revision::ApplicationSource;
-use qonnect_schema::{ComponentRef, FleetSpec, SnapshotSpec};
+use qonnect_schema::{ClusterSpec, ComponentRef, SnapshotSpec};
 
+use super::Problem;
 use crate::placement::fleet::labels::CLUSTER;
 use crate::ties::Ties;
 
 /// Adds the restrictions of each component to its cluster selector. Returns the same `Arc` if there are none.
 pub(crate) fn application(
+    problem: &Problem,
     name: &str,
     source: &Arc<ApplicationSource>,
-    fleet: &FleetSpec,
     snapshot: &SnapshotSpec,
 ) -> Arc<ApplicationSource> {
-    let of = |component: &Component| requirements(name, source, &component.name, &fleet.moves, snapshot);
+    let of = |component: &Component| requirements(problem, name, source, &component.name, snapshot);
     let narrowed: Vec<_> = source.application.spec.components.iter().map(of).collect();
     if narrowed.iter().all(Vec::is_empty) {
         return source.clone();
@@ -34,10 +35,10 @@ pub(crate) fn application(
 
 /// Returns the restrictions of one component.
 fn requirements(
+    problem: &Problem,
     application: &str,
     source: &ApplicationSource,
     component: &str,
-    moves: &Moves,
     snapshot: &SnapshotSpec,
 ) -> Vec<LabelRequirement> {
     let spec = &source.application.spec;
@@ -52,13 +53,27 @@ fn requirements(
         return vec![requirement(LabelOperator::In, home)];
     }
     let state = snapshot.clusters.get(home).filter(|state| state.status == ClusterStatus::Ready);
-    let since = state.and_then(|state| state.failing.get(&ComponentRef::new(application, component)));
-    let fails_for_too_long = since.is_some_and(|since| patience_ends(*since, moves) <= snapshot.now);
+    let (moves, key) = (&problem.fleet.moves, ComponentRef::new(application, component));
+    let cluster = problem.find_cluster(home).map(|home| &problem.clusters[home].document.spec);
+    let fails_for_too_long = state.is_some_and(|state| has_failed(state, cluster, &key, moves, snapshot.now));
     let may_try_another = moving.is_none() && *tries < moves.tries;
     if fails_for_too_long && may_try_another && !Ties::Snapshot(snapshot).has_data(source, component) {
         requirements.push(requirement(LabelOperator::NotIn, home));
     }
     requirements
+}
+
+/// Returns whether a component has been Stalled on a cluster for too long, or has waited there too long for a new node.
+pub(crate) fn has_failed(
+    state: &ClusterState,
+    cluster: Option<&ClusterSpec>,
+    component: &ComponentRef,
+    moves: &Moves,
+    now: Timestamp,
+) -> bool {
+    state.failing.get(component).is_some_and(|since| patience_ends(*since, moves) <= now)
+        || cluster
+            .is_some_and(|spec| state.awaiting_nodes(spec).any(|(name, end)| name == component && end <= now))
 }
 
 /// Returns the time at which a component that is Stalled since `since` is moved to another cluster.

@@ -149,7 +149,9 @@ fn ranked(problem: &Problem, clusters: &[ClusterId]) -> Vec<Ranked> {
     let mut nodes = Vec::new();
     let mut types = Vec::new();
     for &cluster in clusters {
-        for node in problem.clusters[cluster].open_nodes() {
+        // Nodes that a cluster may add earn no points, except for one in a cluster that has no other.
+        let open = problem.clusters[cluster].open_nodes();
+        for node in open.iter().take(open.partition_point(|node| !node.seen.is_added).max(1)) {
             nodes.push(Ranked { cluster, energy: 0, cost: 0, capacity: 0 });
             types.push(problem.clusters[cluster].node_types[node.node_type]);
         }

@@ -8,12 +8,15 @@ use crate::placement::fleet::limit::{Usage, minus, plus};
 use crate::placement::ids::{ApplicationId, ClusterId, ComponentId};
 use crate::placement::problem::Problem;
 use crate::placement::problem::bond::{Bond, Kind};
+use crate::placement::problem::offers::Lack;
 
 /// The reason why a cluster cannot take a component now. [`State::refusal`] returns the message for people.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Obstacle {
     /// Its pods do not fit on the nodes.
     Capacity,
+    /// A quota has no room for it beside the other components of its application.
+    Quota,
     Conflict(Conflict),
     /// Too little would be free after the loss of a cluster or region.
     Reserve(Shortage),
@@ -46,9 +49,18 @@ enum Cause {
 }
 
 impl State<'_> {
-    /// Returns whether the pods of a component fit on a cluster.
+    /// Returns whether the pods of a component fit on the nodes of a cluster, and into its quotas.
     pub(crate) fn fits(&mut self, component: ComponentId, cluster: ClusterId) -> bool {
-        self.solution.loads.fits(self.problem, component, cluster)
+        self.over_quota(component, cluster).is_none()
+            && self.solution.loads.fits(self.problem, component, cluster)
+    }
+
+    /// Returns the quota that has no room for a component that is new on a cluster.
+    fn over_quota(&self, component: ComponentId, cluster: ClusterId) -> Option<Lack<'_>> {
+        if self.problem.has_pods_on(component, cluster) {
+            return None;
+        }
+        self.problem.over_quota(component, cluster, |other| self.place(other) == Some(cluster))
     }
 
     /// Returns whether a cluster may have room for a component, or has its pods already.
@@ -203,6 +215,9 @@ impl State<'_> {
         if self.place(component) == Some(cluster) && self.own(component, cluster).is_some() {
             return self.conflict(component, cluster).map(Obstacle::Conflict);
         }
+        if self.over_quota(component, cluster).is_some() {
+            return Some(Obstacle::Quota);
+        }
         // Like the search, this does not consider moving the pods of other components to other nodes.
         if !self.may_take(component, cluster) || !self.fits(component, cluster) {
             return Some(Obstacle::Capacity);
@@ -243,6 +258,7 @@ impl State<'_> {
         let problem = self.problem;
         Some(match self.obstacle(component, cluster)? {
             Obstacle::Capacity => self.solution.loads.refusal(problem, component, cluster),
+            Obstacle::Quota => self.over_quota(component, cluster)?.refusal(),
             Obstacle::Conflict(conflict) => conflict.refusal(problem, cluster),
             Obstacle::Reserve(lack) => self.solution.reserve.refusal(problem, &lack),
             Obstacle::Path { path, most } => long(path, most),
