@@ -152,6 +152,7 @@ impl State {
 
     /// Records that an apply begins. Until it is answered, it is unknown which manifest the object has.
     pub fn applying(&mut self, apply: &Apply) {
+        self.objects.update(&apply.desired.id, |tracked| tracked.is_unanswered = true);
         if apply.repair.is_none() {
             self.record(&apply.desired, None);
         }
@@ -161,6 +162,7 @@ impl State {
     pub fn applied(&mut self, apply: &Apply, object: &Value, now: u64) {
         let desired = &apply.desired;
         let id = &desired.id;
+        self.objects.update(id, |tracked| tracked.is_unanswered = false);
         if self.desired(id).is_none_or(|wanted| wanted.hash != desired.hash) {
             return;
         }
@@ -244,6 +246,9 @@ impl State {
 
     /// Records that an object could not be applied or deleted. It is tried again after a delay.
     pub fn failed(&mut self, id: &ObjectId, mut problem: ObjectFailure, now: u64) {
+        if !problem.transient {
+            self.objects.update(id, |tracked| tracked.is_unanswered = false);
+        }
         if problem.reason == "NotFound" && !id.namespace.is_empty() {
             // The namespace is missing, and has to be created again.
             self.objects.update(&namespace(&id.namespace), |tracked| {

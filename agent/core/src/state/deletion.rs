@@ -17,6 +17,11 @@ use crate::prune;
 const CHECKS_BEFORE_REPORT: u32 = 4;
 /// After this many checks, that is about a minute, a controller is deleted although it has not cleaned up.
 const CHECKS_BEFORE_ORPHANED: u32 = 6;
+/// An object with an unanswered apply is looked for this often after its deletion, that is for seven seconds. An API server
+/// gives a request up when it notices that the client has gone.
+const CHECKS_FOR_LATE_APPLIES: u32 = 3;
+/// The reason for which it is looked for.
+pub(super) const UNANSWERED: &str = "Unanswered";
 
 impl State {
     /// Returns everything that the release removes, whether or not it can be deleted now.
@@ -159,7 +164,17 @@ impl State {
                 self.claims.remove(id);
                 self.ports.record_deletion(owner, id, now);
                 self.retry_blocked(id);
-                self.forget(owner, id);
+                if self.may_come_back(id) {
+                    self.disappeared(id);
+                    let message = "an apply that got no answer may still create it".into();
+                    self.failed(
+                        id,
+                        ObjectFailure { reason: UNANSWERED.into(), message, transient: true },
+                        now,
+                    );
+                } else {
+                    self.forget(owner, id);
+                }
             }
             Deleted::Pending(ending) => self.deletion_pends(owner, id, &ending, now),
             Deleted::Retained(leftover) => self.retain(deletion, leftover),
@@ -189,6 +204,13 @@ impl State {
                 self.failed(id, problem, now);
             }
         }
+    }
+
+    /// Returns true if a deleted object has to stay in the inventory, because a late apply would leave it behind for ever.
+    fn may_come_back(&self, id: &ObjectId) -> bool {
+        let tracked = self.objects.get(id);
+        let checks = tracked.failure.as_ref().map_or(0, |failure| failure.attempts);
+        tracked.is_unanswered && checks < CHECKS_FOR_LATE_APPLIES
     }
 
     /// Retries the objects of the same kind that another object blocked, as this one does not exist any more.

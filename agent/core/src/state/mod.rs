@@ -126,7 +126,12 @@ pub struct State {
 
 impl State {
     pub fn new(inventory: Inventory, limits: Limits) -> Self {
-        Self { inventory, limits, ..Self::default() }
+        let mut objects = Objects::default();
+        let records = inventory.owners().flat_map(|(_, held)| &held.objects);
+        for (id, _) in records.filter(|(_, record)| record.applied.is_none()) {
+            objects.update(id, |tracked| tracked.is_unanswered = true);
+        }
+        Self { inventory, limits, objects, ..Self::default() }
     }
 
     /// Restricts the agent to the objects that its configuration allows.

@@ -10,6 +10,7 @@ use qonnect_schema::volumes::is_claim;
 
 use super::State;
 use super::deadline::{LATE, in_time};
+use super::deletion::UNANSWERED;
 use super::dependencies::ROLL_OUT_MAX_MINUTES;
 use super::suspend::SUSPEND;
 use super::tracked::Live;
@@ -166,7 +167,12 @@ impl State {
         let tracked = self.objects.get(id);
         if let Some(failure) = &tracked.failure {
             let problem = &failure.problem;
-            return Assessment::stalled(&problem.reason, format!("cannot be deleted: {}", problem.message));
+            return match problem.reason == UNANSWERED {
+                true => Assessment::terminating(&problem.message),
+                false => {
+                    Assessment::stalled(&problem.reason, format!("cannot be deleted: {}", problem.message))
+                }
+            };
         }
         if let Some(user) = self.running_user(owner, id) {
             return Assessment::terminating(format!("it stays as long as {user} needs its operator here"));

@@ -98,6 +98,8 @@ pub(super) struct Tracked {
     pub(super) live: Option<Live>,
     /// The last attempt to apply or delete it, if that failed.
     pub(super) failure: Option<Failure>,
+    /// The last apply has got no clear answer, so the API server may still carry it out.
+    pub(super) is_unanswered: bool,
     pub(super) repairs: Repairs,
     pub(super) deadline: Option<Deadline>,
     /// A deletion that the API server accepted and has not finished. A watch may report the end of the object before
@@ -127,6 +129,7 @@ impl Tracked {
         let Self {
             live,
             failure,
+            is_unanswered: _,
             repairs,
             deadline,
             deletion: _,
@@ -159,6 +162,7 @@ impl Tracked {
             live,
             deletion,
             failure: _,
+            is_unanswered: _,
             repairs: _,
             deadline: _,
             tombstone: _,
@@ -177,7 +181,7 @@ impl Tracked {
     /// the object again.
     pub(super) fn deleted(&mut self) {
         self.disappeared();
-        self.failure = None;
+        (self.failure, self.is_unanswered) = (None, false);
     }
 
     fn is_delayed(&self) -> bool {

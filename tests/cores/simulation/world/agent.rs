@@ -332,7 +332,7 @@ impl World {
     }
 
     fn ends(&mut self, number: usize, id: &ObjectId) {
-        if id.kind != "Deployment" {
+        if id.kind != "Deployment" || !self.agents[number].objects.contains_key(id) {
             return;
         }
         let others = self.agents.iter().enumerate().filter(|(at, agent)| *at != number && agent.holds(id));

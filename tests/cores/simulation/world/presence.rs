@@ -46,6 +46,7 @@ impl World {
             && self.is_connected(number)
             && agent.registered
             && !agent.has_timer
+            && agent.state.next_due(0).is_none()
             && agent.has_checked(self.git.folder(&agent.cluster))
             && (agent.checked.is_none() || (agent.state.is_complete() && agent.refused.is_empty()))
             && !self.group.knowledge.learns_from(&agent.cluster, &agent.report())

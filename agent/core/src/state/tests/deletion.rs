@@ -27,6 +27,31 @@ fn new_objects_are_applied_before_old_ones_are_deleted_unless_these_block_them()
 }
 
 #[test]
+fn an_object_is_deleted_again_while_an_unanswered_apply_may_create_it() {
+    for restarts in [false, true] {
+        let mut state = installed(vec![config("web", "a", "1"), config("web", "b", "1")]);
+        state.adopt(release(2, vec![config("web", "a", "2"), config("web", "b", "1")], &[]));
+        apply_one(&mut state, 0);
+        if restarts {
+            state = State::new(state.inventory().clone(), Limits::default());
+        }
+        state.adopt(release(3, vec![], &["web"]));
+        let mut deleted = Vec::new();
+        for second in 0..20 {
+            for deletion in state.to_delete(second * 1_000) {
+                state.deleted(&deletion, Deleted::Done, second * 1_000);
+                deleted.push(format!("{} at {second}", deletion.id.name));
+            }
+            match second < 7 {
+                true => assert_eq!(status_of(&state, "web").0, Health::Terminating),
+                false => assert!(state.inventory().is_empty()),
+            }
+        }
+        assert_eq!(deleted, ["a at 0", "b at 0", "a at 1", "a at 3", "a at 7"]);
+    }
+}
+
+#[test]
 fn an_object_that_two_api_groups_show_is_not_deleted() {
     let ingress = |version: &str| {
         wanted(
