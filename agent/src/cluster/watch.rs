@@ -82,10 +82,12 @@ impl WatchEvent {
 }
 
 /// Why a watch has ended. Transient errors do not end it.
-enum End {
+pub(super) enum End {
     ReceiverDropped,
     /// The cluster does not serve the kind any more.
     Unserved,
+    /// Accounts have listed the kind, and the agent may watch it now.
+    Allowed,
 }
 
 impl Cluster {
@@ -102,11 +104,9 @@ impl Cluster {
         let mut may_be_starting = false;
         loop {
             match self.kinds.find(&self.client, &api_version, &kind).await {
-                Ok(Some(served)) if self.reads_by_accounts(&api_version, &kind) => {
-                    return self.follow_by_accounts(&served, &events).await;
-                }
                 Ok(Some(served)) => match self.follow(&served, selection, &events).await {
                     End::ReceiverDropped => return,
+                    End::Allowed => {}
                     // Either the definition was deleted, or the server is starting and has not read its definitions yet.
                     End::Unserved => {
                         self.kinds.doubt(&api_version);
@@ -143,6 +143,9 @@ impl Cluster {
         events: &mpsc::Sender<WatchEvent>,
     ) -> End {
         let (version, kind) = (&served.resource.api_version, &served.resource.kind);
+        if self.reads_by_accounts(version, kind) {
+            return self.follow_by_accounts(served, events).await;
+        }
         let config = watcher::Config::default().page_size(PAGE).timeout(WATCH_SECS);
         let api = self.api(served, "");
         let mut stream = match selection {
@@ -177,8 +180,7 @@ impl Cluster {
                             && selection == Selection::Owned
                             && self.accounts.are_made_by_agent() =>
                     {
-                        self.follow_by_accounts(served, events).await;
-                        break;
+                        return self.follow_by_accounts(served, events).await;
                     }
                     Some(status) if status.code == 403 => {
                         let message = status.message.clone();
