@@ -48,7 +48,7 @@ async fn one_large_push() -> Duration {
     world.start_lead().await;
     let members = join_all(clusters.iter().map(Member::start)).await;
     for member in &members {
-        world.start_agent(member.plane.name(), &member.plane.kubeconfig_path());
+        world.join(member.plane.name(), &member.plane.kubeconfig_path()).await;
     }
     until("every agent has reported", Instant::now(), &world, async || {
         let reported = world.clusters().await.unwrap_or_default();

@@ -27,7 +27,7 @@ async fn real_applications_lose_no_data() {
     world.checkout.push("The fleet");
     world.start_lead().await;
     for cluster in [&near, &far] {
-        world.start_agent(cluster.name(), &cluster.kubeconfig_path());
+        world.join(cluster.name(), &cluster.kubeconfig_path()).await;
     }
 
     world.clusters_are_ready(2, PATIENCE).await;

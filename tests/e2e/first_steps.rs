@@ -33,7 +33,7 @@ async fn the_application_of_a_new_repository_answers_at_its_address() {
     .await;
     refused("hello", "the agent of edge-1 has not registered");
 
-    world.start_agent("edge-1", &cluster.kubeconfig_path());
+    world.join("edge-1", &cluster.kubeconfig_path()).await;
     world.settled(PATIENCE).await;
     let url = qonnect(&world, &["address", "hello"]).unwrap();
     assert_eq!(url, format!("http://{}:30000\n", cluster.address()));

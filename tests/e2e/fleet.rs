@@ -9,13 +9,12 @@ use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{Namespace, PersistentVolumeClaim, Service};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::ResourceExt;
-use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
-use kube::core::GroupVersionKind;
-use kube::discovery::pinned_kind;
+use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams};
 use qonnect_schema::{Cluster, yaml};
 use qonnect_sim::node_address;
 use qonnect_tests::folder::repository;
 use qonnect_tests::git::Checkout;
+use qonnect_tests::installed::install;
 use qonnect_tests::member::Member;
 use qonnect_tests::wait::wait_for;
 use qonnect_tests::world::World;
@@ -23,9 +22,6 @@ use serde_json::json;
 use tokio::sync::{Mutex, MutexGuard, OnceCell};
 
 pub(crate) const CLUSTERS: [&str; 3] = ["cloud-energy", "fog-energy", "fog-cost"];
-
-/// The user to which `kind-clusters/agent/rbac.yaml` grants permissions.
-const AGENT: &str = "system:serviceaccount:qonnect-system:agent";
 
 /// The longest wait for an effect of the leads and agents. It usually takes some seconds.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
@@ -38,12 +34,14 @@ pub(crate) type Objects = BTreeSet<String>;
 
 pub(crate) struct Fleet {
     members: BTreeMap<&'static str, Member>,
+    /// Those of the agents.
+    kubeconfigs: BTreeMap<&'static str, PathBuf>,
 }
 
 /// Returns the empty control planes for one test. Otherwise the agents of two tests would change the same objects.
 pub(crate) async fn fleet() -> MutexGuard<'static, Fleet> {
     static FLEET: OnceCell<Mutex<Fleet>> = OnceCell::const_new();
-    let fleet = FLEET.get_or_init(async || Mutex::new(Fleet::start().await)).await.lock().await;
+    let mut fleet = FLEET.get_or_init(async || Mutex::new(Fleet::start().await)).await.lock().await;
     fleet.clear().await;
     fleet
 }
@@ -61,11 +59,14 @@ async fn let_claims_go(client: &kube::Client, namespace: &str) {
 impl Fleet {
     async fn start() -> Self {
         let members = CLUSTERS.map(async |name| (name, Member::start(&document(name)).await));
-        Self { members: futures::future::join_all(members).await.into_iter().collect() }
+        Self {
+            members: futures::future::join_all(members).await.into_iter().collect(),
+            kubeconfigs: BTreeMap::new(),
+        }
     }
 
     /// Deletes what the previous test has left.
-    async fn clear(&self) {
+    async fn clear(&mut self) {
         for name in CLUSTERS {
             let namespaces: Api<Namespace> = Api::all(self.client(name).await);
             wait_for(&format!("an empty {name}"), PATIENCE, async || {
@@ -80,25 +81,8 @@ impl Fleet {
                 if left.is_empty() { Ok(()) } else { Err(format!("{left:?}")) }
             })
             .await;
-            self.grant_rights(name).await;
-        }
-    }
-
-    /// Applies the permissions of the agent, as the instructions in `kind-clusters/` say.
-    async fn grant_rights(&self, name: &str) {
-        let client = self.client(name).await;
-        let text = std::fs::read_to_string(repository().join("kind-clusters/agent/rbac.yaml")).unwrap();
-        for document in text.split("\n---\n") {
-            let object: DynamicObject = yaml::from_str(document).unwrap();
-            let gvk = GroupVersionKind::try_from(object.types.as_ref().unwrap()).unwrap();
-            let (resource, _) = pinned_kind(&client, &gvk).await.unwrap();
-            let api: Api<DynamicObject> = match &object.metadata.namespace {
-                Some(namespace) => Api::namespaced_with(client.clone(), namespace, &resource),
-                None => Api::all_with(client.clone(), &resource),
-            };
-            api.patch(&object.name_any(), &PatchParams::apply("person"), &Patch::Apply(&object))
-                .await
-                .unwrap();
+            let kubeconfig = install(&self.members[name].plane.kubeconfig_path(), false).await;
+            self.kubeconfigs.insert(name, kubeconfig);
         }
     }
 
@@ -135,14 +119,14 @@ impl Fleet {
         world
     }
 
-    /// Starts an agent with only the permissions from `kind-clusters/`.
+    /// Starts an agent with the rights of `qonnect join`.
     pub(crate) fn start_agent(&self, world: &mut World, cluster: &str) {
         world.start_agent(cluster, &self.kubeconfig(cluster));
     }
 
     /// Returns the kubeconfig for the agent of a cluster.
     pub(crate) fn kubeconfig(&self, cluster: &str) -> PathBuf {
-        self.members[cluster].plane.kubeconfig_as(AGENT)
+        self.kubeconfigs[cluster].clone()
     }
 
     /// Starts a world and pushes Bookinfo, then waits until it runs.

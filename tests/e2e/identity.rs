@@ -84,7 +84,7 @@ async fn a_rebuilt_cluster_gets_its_applications_again() {
 
     world.kill_agent("cloud-energy");
     world.lose_agent_disk("cloud-energy");
-    world.start_agent("cloud-energy", &plane.kubeconfig_path());
+    world.join("cloud-energy", &plane.kubeconfig_path()).await;
 
     event(&world, "ClusterRebuilt").await;
     let deployments: Api<Deployment> = Api::namespaced(plane.client().await, "bookinfo");

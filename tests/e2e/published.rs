@@ -26,6 +26,18 @@ const PATIENCE: Duration = Duration::from_secs(120);
 /// The applications that keep data, so that they move only when a person says so.
 const WITH_DATA: [&str; 2] = ["wordpress", "zookeeper"];
 
+/// The applications that manage a cluster.
+const OPERATORS: [&str; 8] = [
+    "argo-cd",
+    "cert-manager",
+    "ingress-nginx",
+    "kube-prometheus",
+    "longhorn",
+    "metrics-server",
+    "prometheus-operator",
+    "tekton",
+];
+
 /// A cluster with three nodes, and with all that pods, volumes, load balancers and webhooks need.
 struct Site {
     plane: ControlPlane,
@@ -39,10 +51,6 @@ impl Site {
         let nodes = (1..=3).map(|number| NodeSpec::new(&format!("{name}-{number}"), "8", "16Gi"));
         let kubelets = Kubelets::start(&plane.kubeconfig_path(), nodes.collect()).await;
         let client = plane.client().await;
-        let class = json!({"apiVersion": "networking.k8s.io/v1", "kind": "IngressClass", "metadata": {"name": "edge"},
-            "spec": {"controller": "example.org/edge"}});
-        let classes: Api<k8s_openapi::api::networking::v1::IngressClass> = Api::all(client.clone());
-        classes.patch("edge", &PatchParams::apply("person"), &Patch::Apply(&class)).await.unwrap();
         let parts = (kubelets, Cloud::start(client.clone()), Operators::start(client.clone()));
         Self { plane, client, _parts: parts }
     }
@@ -58,8 +66,9 @@ async fn published_manifests_run_move_and_leave_no_trace() {
     std::fs::rename(&applications, &later).unwrap();
     world.checkout.push("The fleet");
     world.start_lead().await;
+    world.trusted = OPERATORS.into();
     for site in [&near, &far] {
-        world.start_agent(site.plane.name(), &site.plane.kubeconfig_path());
+        world.join(site.plane.name(), &site.plane.kubeconfig_path()).await;
     }
     world.clusters_are_ready(2, PATIENCE).await;
     let before = (list(&near.client).await.unwrap(), list(&far.client).await.unwrap());
@@ -135,7 +144,13 @@ async fn gone(world: &World, site: &Site, before: &Listing, may_stay: fn(&str) -
 /// Returns whether a listed object is a claim, its volume, or in one of the namespaces with claims.
 fn is_data(name: &str) -> bool {
     let kept = ["+ PersistentVolumeClaim. ", "+ PersistentVolume. "];
-    let namespaces =
-        WITH_DATA.map(|name| [format!("+ Namespace. {name}"), format!("+ ServiceAccount. {name}/default")]);
+    let namespaces = WITH_DATA.map(|name| {
+        [
+            format!("+ Namespace. {name}"),
+            format!("+ ServiceAccount. {name}/default"),
+            format!("+ ServiceAccount. {name}/qonnect"),
+            format!("+ RoleBinding.rbac.authorization.k8s.io {name}/qonnect"),
+        ]
+    });
     kept.iter().any(|start| name.starts_with(start)) || namespaces.iter().flatten().any(|one| one == name)
 }

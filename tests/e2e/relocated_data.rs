@@ -30,7 +30,7 @@ async fn the_manual_takes_data_to_another_cluster() {
     world.checkout.git(&["branch", "--quiet", "--set-upstream-to=origin/main"]);
     world.start_lead().await;
     for cluster in [&a, &b] {
-        world.start_agent(cluster.name(), &cluster.kubeconfig_path());
+        world.join(cluster.name(), &cluster.kubeconfig_path()).await;
     }
     wait_for("the nodes of both clusters", PATIENCE, async || {
         let clusters = world.clusters().await?;

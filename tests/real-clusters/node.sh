@@ -30,6 +30,7 @@ main() {
 
     [ -z "$join" ] || cp "$join" "$home/var/lib/kubernetes/kubeconfig"
     exec 3>"$home/kubeconfig" # Open before the mount hides its folder, should that lie in /var.
+    cp "$(dirname "$0")/../control-plane/audit.yaml" "$home/var/lib/kubernetes"
     mount --bind "$home/var" /var
     cd /var/lib/kubernetes
     export PATH=/run/programs:$PATH KUBECONFIG=/var/lib/kubernetes/kubeconfig
@@ -116,7 +117,7 @@ control_plane() {
         --service-cluster-ip-range=10.96.0.0/16 --token-auth-file=tokens.csv --authorization-mode=RBAC \
         --service-account-issuer=https://kubernetes.default.svc --service-account-key-file=accounts.key \
         --service-account-signing-key-file=accounts.key --allow-privileged=true \
-        --kubelet-preferred-address-types=InternalIP
+        --kubelet-preferred-address-types=InternalIP --audit-policy-file=audit.yaml --audit-log-path=/var/log/audit.log
     # The API server writes a certificate of its own, and its authority behind it.
     until [ -s apiserver.crt ]; do sleep 0.05; done
     cat >kubeconfig <<YAML

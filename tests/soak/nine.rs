@@ -42,7 +42,7 @@ impl Nine {
 
     async fn connect(&mut self, cluster: &str) {
         let plane = &self.members[cluster].plane;
-        self.world.start_agent(cluster, &plane.kubeconfig_path());
+        self.world.join(cluster, &plane.kubeconfig_path()).await;
         self.clients.insert(cluster.into(), plane.client().await);
     }
 

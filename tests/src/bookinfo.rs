@@ -83,7 +83,7 @@ impl Bookinfo {
         }
         world.start_lead().await;
         for cluster in &clusters {
-            world.start_agent(cluster.name(), &cluster.kubeconfig_path());
+            world.join(cluster.name(), &cluster.kubeconfig_path()).await;
         }
         let bookinfo = Self { world, clusters };
         bookinfo.runs(&START).await;

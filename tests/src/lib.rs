@@ -13,6 +13,7 @@ pub mod collector;
 pub mod control_plane;
 pub mod idle_lead;
 pub mod image;
+pub mod installed;
 pub mod kubelet;
 pub mod member;
 pub mod mesh;

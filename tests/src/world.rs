@@ -1,7 +1,6 @@
 //! A lead and agents as real processes, with a Git server and Kubernetes API servers.
 
 use std::collections::BTreeMap;
-
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -14,10 +13,13 @@ use serde_json::{Value, json};
 use crate::folder;
 use crate::git::{Checkout, GitHost};
 use crate::github::{GitHub, TOKEN};
+use crate::installed::Audit;
 use crate::ports::free_port;
 use crate::process::{Process, run, run_command};
 use crate::programs::Programs;
 use crate::wait::wait_for;
+
+mod agents;
 
 /// The default branch for the commits of leads.
 pub const DEPLOY: &str = "qonnect/deploy";
@@ -50,6 +52,9 @@ pub struct World {
     /// The running leads by their number. Tests talk to the first.
     leads: BTreeMap<usize, Process>,
     agents: BTreeMap<String, Process>,
+    /// The applications that agents trust from their next start on.
+    pub trusted: Vec<&'static str>,
+    audits: Vec<Audit>,
 }
 
 /// The keys that sign commits, and the lists of signers that are accepted.
@@ -122,6 +127,8 @@ impl World {
             peers: Vec::new(),
             leads: BTreeMap::new(),
             agents: BTreeMap::new(),
+            trusted: Vec::new(),
+            audits: Vec::new(),
         }
     }
 
@@ -273,60 +280,9 @@ impl World {
         std::fs::remove_dir_all(self.folder.join("lead/git")).expect("the lead has clones");
     }
 
-    /// Starts the agent of a cluster with this kubeconfig.
-    pub fn start_agent(&mut self, cluster: &str, kubeconfig: &Path) {
-        let command = self.agent(cluster, kubeconfig, &self.url(), self.host.url());
-        self.launch_agent(cluster, command);
-    }
-
-    /// Returns the command that starts the agent of a cluster with these addresses of the lead and the repository.
-    pub fn agent(&self, cluster: &str, kubeconfig: &Path, lead: &str, repository: &str) -> Command {
-        let others = self.peers.iter().skip(1).filter_map(|peer| peer["api"].as_str());
-        let leads: Vec<&str> = std::iter::once(lead).chain(others).collect();
-        let name = format!("agent-{cluster}");
-        let mut config = json!({
-            "cluster": cluster, "data": self.folder.join(&name), "leads": leads,
-            "repository": {"url": repository, "branch": DEPLOY},
-            "kubeconfig": kubeconfig,
-        });
-        if let Some(trust) = &self.trust {
-            config["repository"]["signers"] = json!({"allowed": trust.leads});
-        }
-        configured(self.programs.agent.clone(), &[], &self.folder.join(format!("{name}.yaml")), &config)
-    }
-
-    /// Runs `qonnect-agent check` with the configuration of a cluster's agent. Returns whether all is well, and what it says.
-    pub fn check_agent(&self, cluster: &str) -> (bool, String) {
-        let config = self.folder.join(format!("agent-{cluster}.yaml"));
-        let mut command = Command::new(&self.programs.agent);
-        let output = command.arg("--config").arg(config).arg("check").output().expect("the agent starts");
-        (output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned())
-    }
-
-    pub fn launch_agent(&mut self, cluster: &str, command: Command) {
-        let agent = self.launch(&format!("agent-{cluster}"), command);
-        self.agents.insert(cluster.into(), agent);
-    }
-
-    /// Kills the agent of a cluster at once.
-    pub fn kill_agent(&mut self, cluster: &str) {
-        self.agents.remove(cluster);
-    }
-
-    /// Deletes the data of the agent of a cluster, which does not run.
-    pub fn lose_agent_disk(&self, cluster: &str) {
-        assert!(!self.agents.contains_key(cluster), "a running agent uses its folder");
-        std::fs::remove_dir_all(self.folder.join(format!("agent-{cluster}"))).expect("it has a data folder");
-    }
-
     /// Returns the process id of the lead, which runs.
     pub fn lead_id(&self) -> u32 {
         self.leads[&1].id()
-    }
-
-    /// Returns the process id of the agent of a cluster.
-    pub fn agent_id(&self, cluster: &str) -> u32 {
-        self.agents[cluster].id()
     }
 
     fn launch(&self, name: &str, mut command: Command) -> Process {

@@ -11,6 +11,7 @@ use kube::api::{Api, Patch, PatchParams};
 use qonnect_tests::control_plane::{Assets, ControlPlane};
 use qonnect_tests::git::{Checkout, GitHost};
 use qonnect_tests::http_proxy::HttpProxy;
+use qonnect_tests::installed::{Audit, install};
 use qonnect_tests::ports::free_port;
 use qonnect_tests::process::{Process, run, run_command};
 use qonnect_tests::wait::wait_for;
@@ -149,7 +150,7 @@ async fn prepare(plane: &ControlPlane, objects: &str) -> Api<Secret> {
     secrets
 }
 
-fn agent(fleet: &Fleet, plane: &ControlPlane, objects: &str) -> Process {
+fn agent(fleet: &Fleet, kubeconfig: &Path, objects: &str) -> Process {
     let config = objects.split("\n---\n").find(|text| text.contains("kind: ConfigMap")).unwrap();
     let config: Value = qonnect_schema::yaml::from_str(config).unwrap();
     let config = config["data"]["agent.yaml"].as_str().unwrap().replace("[::]:7481", "127.0.0.1:0");
@@ -157,7 +158,7 @@ fn agent(fleet: &Fleet, plane: &ControlPlane, objects: &str) -> Process {
     std::fs::write(&file, config).unwrap();
     let mut command = Command::new(programs::agent());
     command.arg("--config").arg(&file).arg("--data").arg(fleet.folder.join("agent")).env("NO_COLOR", "1");
-    command.arg("--kubeconfig").arg(plane.kubeconfig_path());
+    command.arg("--kubeconfig").arg(kubeconfig);
     Process::start("agent", command, &fleet.folder.join("agent.log")).unwrap()
 }
 
@@ -190,7 +191,9 @@ async fn a_token_gives_one_certificate_which_is_renewed_until_it_is_revoked() {
     join.push("--dry-run");
     let objects = fleet.succeeds("nobody", &join);
     let secrets = prepare(&plane, &objects).await;
-    let mut agent = agent(&fleet, &plane, &objects);
+    let kubeconfig = install(&plane.kubeconfig_path(), false).await;
+    let _audit = Audit::of(&kubeconfig);
+    let mut agent = agent(&fleet, &kubeconfig, &objects);
     let renewals = async || {
         let data = secrets.get("qonnect-identity").await.unwrap().data.unwrap_or_default();
         assert!(
@@ -296,7 +299,9 @@ async fn an_agent_follows_its_leads_to_a_new_authority() {
     join.push("--dry-run");
     let objects = fleet.succeeds("nobody", &join);
     let secrets = prepare(&plane, &objects).await;
-    let agent = agent(&fleet, &plane, &objects);
+    let kubeconfig = install(&plane.kubeconfig_path(), false).await;
+    let _audit = Audit::of(&kubeconfig);
+    let agent = agent(&fleet, &kubeconfig, &objects);
     let read = async |name: &str| {
         let data = secrets.get("qonnect-identity").await.unwrap().data.unwrap_or_default();
         data.get(name).map(|text| String::from_utf8(text.0.clone()).unwrap()).unwrap_or_default()
@@ -378,7 +383,9 @@ async fn a_program_signs_for_leads_that_do_not_have_the_key_of_the_authority() {
     join.push("--dry-run");
     let objects = fleet.succeeds("nobody", &join);
     prepare(&plane, &objects).await;
-    let agent = agent(&fleet, &plane, &objects);
+    let kubeconfig = install(&plane.kubeconfig_path(), false).await;
+    let _audit = Audit::of(&kubeconfig);
+    let agent = agent(&fleet, &kubeconfig, &objects);
     wait_for("a cluster that is Ready", PATIENCE, async || {
         let clusters = fleet.succeeds("ann", &["get", "clusters"]);
         let is_ready = clusters.lines().any(|line| line.starts_with("home ") && line.contains(" Ready "));

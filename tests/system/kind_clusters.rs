@@ -3,12 +3,11 @@
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
-use kube::api::{Api, DynamicObject, Patch, PatchParams};
-use kube::core::GroupVersionKind;
-use kube::discovery::{Scope, pinned_kind};
+use kube::api::{DynamicObject, PatchParams};
 use qonnect_schema::yaml::{self, Dialect, Limits, Node};
 use qonnect_tests::control_plane::ControlPlane;
 use qonnect_tests::folder::{self, repository};
+use qonnect_tests::installed::apply;
 use qonnect_tests::process::run_command;
 
 #[test]
@@ -58,22 +57,9 @@ async fn every_manifest_passes_a_server_side_dry_run() {
 /// Applies the manifests in these files, with paths from `kind-clusters`.
 pub(crate) async fn install(client: &kube::Client, files: &[&str]) {
     for (file, object) in manifests(files) {
-        let how = PatchParams::apply("kind-clusters");
+        let how = PatchParams::apply("kind-clusters").force();
         apply(client, &object, &how).await.unwrap_or_else(|error| panic!("{file}: {error}"));
     }
-}
-
-async fn apply(client: &kube::Client, object: &DynamicObject, how: &PatchParams) -> Result<(), kube::Error> {
-    let types = object.types.as_ref().expect("a manifest says what it is");
-    let gvk = GroupVersionKind::try_from(types).expect("its version can be read");
-    let (resource, capabilities) = pinned_kind(client, &gvk).await?;
-    let api: Api<DynamicObject> = match (capabilities.scope, &object.metadata.namespace) {
-        (Scope::Cluster, _) => Api::all_with(client.clone(), &resource),
-        (Scope::Namespaced, Some(namespace)) => Api::namespaced_with(client.clone(), namespace, &resource),
-        (Scope::Namespaced, None) => panic!("{} says no namespace", types.kind),
-    };
-    let name = object.metadata.name.as_deref().expect("a manifest has a name");
-    api.patch(name, how, &Patch::Apply(object)).await.map(drop)
 }
 
 /// Returns every object in these manifests, with its file.

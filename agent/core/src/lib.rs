@@ -18,6 +18,7 @@ pub mod drift;
 pub mod guard;
 pub mod hooks;
 pub mod immutable;
+pub mod needs;
 pub mod order;
 pub mod ownership;
 pub mod pod_security;

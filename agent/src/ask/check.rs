@@ -6,7 +6,7 @@ use std::time::Duration;
 use jiff::Timestamp;
 use jiff::fmt::rfc2822;
 use qonnect_agent_core::account::Accounts;
-use qonnect_agent_core::inventory::NAMESPACE;
+use qonnect_agent_core::needs::{NEEDS, When};
 use qonnect_git::signature::Signer;
 use qonnect_net::response;
 use qonnect_schema::folder::Verified;
@@ -48,7 +48,7 @@ pub async fn check(config: &Config) -> bool {
             findings.add("cluster", version.map_err(|error| error.to_string()));
             if is_reached {
                 let kinds = release.iter().flat_map(|release| managed_kinds(&accounts, release)).collect();
-                rights(&cluster, kinds, accounts.cluster_role.is_some(), &mut findings).await;
+                rights(config, &cluster, kinds, accounts.cluster_role.is_some(), &mut findings).await;
                 if release.as_ref().is_some_and(is_used) {
                     for (subject, result) in mesh(&cluster, &config.cluster).await {
                         findings.add(subject, result);
@@ -143,38 +143,23 @@ fn managed_kinds<'a>(
 
 /// Checks the rights of the agent. `makes_accounts`: it makes the accounts of applications, and they look into its namespaces.
 async fn rights(
+    config: &Config,
     cluster: &Cluster,
     kinds: BTreeSet<(ManagedKind, bool)>,
     makes_accounts: bool,
     findings: &mut Findings,
 ) {
-    let own = [
-        (Right::new("", "nodes", None, &["get", "list", "watch"]), "no capacity is known"),
-        (
-            Right::new("", "pods", None, &["get", "list", "watch"]),
-            "the capacity that other workloads use is not known",
-        ),
-        (
-            Right::new("", "namespaces", None, &["get", "list", "watch", "create", "patch", "delete"]),
-            "applications get no namespace",
-        ),
-        (
-            Right::new("", "configmaps", Some(NAMESPACE), &["get", "list", "create", "patch"]),
-            "the inventory cannot be kept, so nothing is applied",
-        ),
-        (
-            Right::new("apiextensions.k8s.io", "customresourcedefinitions", None, &["list"]),
-            "an application cannot be removed after the definition of one of its kinds",
-        ),
-        (Right::new("metrics.k8s.io", "nodes", None, &["list"]), "the usage of the nodes is not measured"),
-    ];
-    let binding = Right::new("rbac.authorization.k8s.io", "rolebindings", None, &["create", "patch"]);
-    let look = match makes_accounts {
-        true => (binding, "the accounts of applications get no rights"),
-        false => (Right::new("*", "*", None, &["list"]), "namespaces of removed applications are kept"),
-    };
-    for (right, consequence) in own.into_iter().chain([look]) {
-        check_right(cluster, &right, consequence, findings).await;
+    for need in NEEDS {
+        let right = Right::new(need.group, need.resource, need.namespace, need.verbs);
+        let right = match need.when {
+            When::Always => Some(right),
+            When::MakesAccounts => makes_accounts.then_some(right),
+            When::MakesNoAccounts => (!makes_accounts).then_some(right),
+            When::Enrols => config.enrolment.as_ref().map(|enrolment| right.named(&enrolment.secret_name)),
+        };
+        if let Some(right) = right {
+            check_right(cluster, &right, need.consequence, findings).await;
+        }
     }
     for user in kinds.iter().filter_map(|(kind, _)| kind.user.as_ref()).collect::<BTreeSet<_>>() {
         let right = Right::to_impersonate(user);

@@ -51,7 +51,12 @@ impl Right {
             Some((namespace, name)) => ("serviceaccounts", Some(namespace), name),
             None => ("users", None, user),
         };
-        Self { name: Some(name.into()), ..Self::new("", resource, namespace, &["impersonate"]) }
+        Self::new("", resource, namespace, &["impersonate"]).named(name)
+    }
+
+    /// Returns the same right for one object only.
+    pub(crate) fn named(self, name: &str) -> Self {
+        Self { name: Some(name.into()), ..self }
     }
 }
 

@@ -2,6 +2,8 @@
 //!
 //! They have no kubelets. [`crate::kubelet`] simulates those.
 
+use std::fs::File;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -10,6 +12,7 @@ use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde_json::json;
 
 use crate::folder;
+use crate::installed::{AUDIT_LOG, READY, STARTING};
 use crate::ports::free_port;
 use crate::process::{Process, run};
 use crate::wait::wait_for;
@@ -93,12 +96,23 @@ impl ControlPlane {
     /// Starts the processes again at the same address, and waits until the API server is ready.
     pub async fn resume(&mut self) {
         self.stop();
+        self.note_in_audit_log(STARTING);
         self.processes.push(self.launch("kube-apiserver", self.api_server()));
         self.api_server_is_ready().await;
+        self.note_in_audit_log(READY);
         if self.with_controllers {
             self.processes.push(self.launch("kube-controller-manager", self.controller_manager()));
             self.processes.push(self.launch("kube-scheduler", self.scheduler()));
         }
+    }
+
+    fn note_in_audit_log(&self, line: &str) {
+        let path = self.folder.join(AUDIT_LOG);
+        let append = || {
+            std::fs::create_dir_all(path.with_file_name(""))?;
+            File::options().create(true).append(true).open(&path)?.write_all(line.as_bytes())
+        };
+        append().expect("the folder of the test is writable");
     }
 
     /// Returns the last lines of the log of each process.
@@ -169,6 +183,11 @@ impl ControlPlane {
             format!("--cert-dir={}", file("certificates")),
             format!("--token-auth-file={}", file("tokens.csv")),
             "--authorization-mode=RBAC".into(),
+            format!(
+                "--audit-policy-file={}",
+                folder::repository().join("tests/control-plane/audit.yaml").display()
+            ),
+            format!("--audit-log-path={}", file(AUDIT_LOG)),
             "--service-account-issuer=https://kubernetes.default.svc".into(),
             format!("--service-account-key-file={}", file("service-account.pem")),
             format!("--service-account-signing-key-file={}", file("service-account.pem")),

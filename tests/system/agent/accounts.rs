@@ -1,11 +1,11 @@
 //! Service accounts for applications: each application is written with its own account and has only its permissions.
 
-use k8s_openapi::api::authentication::v1::{TokenRequest, TokenRequestSpec};
 use k8s_openapi::api::core::v1::{Namespace, ServiceAccount};
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use kube::api::{Api, Patch, PatchParams, PostParams};
 use qonnect_schema::documents::snapshot::Health;
 use qonnect_tests::control_plane::ControlPlane;
+use qonnect_tests::installed::log_in;
 use serde_json::{Value, json};
 
 use super::questions::allow;
@@ -17,7 +17,7 @@ const DEPLOYER: &str = "system:serviceaccount:shop:deployer";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_application_has_only_the_permissions_of_its_account() {
-    let mut world = World::start(ControlPlane::start_api("agent-accounts").await).await;
+    let mut world = World::without_rights(ControlPlane::start_api("agent-accounts").await).await;
     become_an_agent_with_few_rights(&world).await;
     world.configure(|config| {
         config["impersonate"] =
@@ -85,20 +85,7 @@ async fn become_an_agent_with_few_rights(world: &World) {
     let rules = json!([{"apiGroups": [""], "resources": ["configmaps"], "verbs": ["create", "patch"]}]);
     role(world, HOME, "agent", HOME, rules).await;
 
-    log_in(world, "agent").await;
-}
-
-/// Lets the agent reach the API server with the token of this account in `qonnect-system`.
-pub(super) async fn log_in(world: &World, account: &str) {
-    let accounts: Api<ServiceAccount> = Api::namespaced(world.client.clone(), HOME);
-    let request = TokenRequest {
-        spec: TokenRequestSpec { audiences: vec![], ..TokenRequestSpec::default() },
-        ..TokenRequest::default()
-    };
-    let answer = accounts.create_token_request(account, &PostParams::default(), &request).await.unwrap();
-    let mut kubeconfig = world.kubeconfig();
-    kubeconfig["users"][0]["user"] = json!({"token": answer.status.unwrap().token});
-    world.reach_by(&kubeconfig);
+    world.reach_by(&log_in(&world.plane.kubeconfig_path()).await);
 }
 
 /// Grants the account of the application these verbs on ConfigMaps.

@@ -26,6 +26,7 @@ async fn real_applications_keep_their_data() {
     let _kubelets =
         Kubelets::start(&plane.kubeconfig_path(), vec![NodeSpec::new("worker", "6", "6Gi")]).await;
     let mut world = World::start(plane).await;
+    world.trust(&["shop"]).await;
     world.start_agent();
     fields_of_controllers_are_kept_and_manual_edits_are_reverted(&mut world).await;
     an_autoscaler_controls_the_number_of_replicas(&mut world).await;

@@ -201,7 +201,7 @@ async fn heartbeat(
     };
     let mut hints = shared.hint.subscribe();
     let wait = hints.wait_for(differs);
-    drop(tokio::time::timeout(Duration::from_millis(longest.min(asked.unwrap())), wait).await);
+    drop(tokio::time::timeout(Duration::from_millis(longest.min(asked.unwrap_or(0))), wait).await);
     let lease = heartbeat.leased.then(|| *shared.lease.lock().unwrap()).flatten();
     let Json(grant) = shared.grant();
     Json(Grant { lease_ms: lease.map(|lease| lease.as_millis() as u64), ..grant })

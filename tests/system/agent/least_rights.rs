@@ -1,14 +1,14 @@
-//! The agent with the rights in `kind-clusters/agent/rbac.yaml`: it applies applications, and neither it nor they can take over the cluster.
+//! The agent with the shipped rights: it applies applications, and neither it nor they can take over the cluster.
 
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Pod, Secret, ServiceAccount};
 use k8s_openapi::api::rbac::v1::RoleBinding;
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, PostParams};
 use qonnect_schema::documents::snapshot::Health;
 use qonnect_tests::control_plane::ControlPlane;
+use qonnect_tests::installed::{install, log_in};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::accounts::log_in;
 use super::wanted;
 use super::world::{World, config_map};
 use crate::kind_clusters;
@@ -30,9 +30,10 @@ fn is_refused<T: std::fmt::Debug>(what: &str, answer: Result<T, kube::Error>) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_agent_applies_applications_and_cannot_take_over_the_cluster() {
-    let mut world = World::start(ControlPlane::start_api("agent-least-rights").await).await;
-    kind_clusters::install(&world.client, &["agent/rbac.yaml"]).await;
-    log_in(&world, "agent").await;
+    let mut world = World::without_rights(ControlPlane::start_api("agent-least-rights").await).await;
+    // No audit, because this test sends forbidden requests in the agent's name.
+    let kubeconfig = install(&world.plane.kubeconfig_path(), false).await;
+    world.configure(|config| config["kubeconfig"] = kubeconfig.to_str().into());
     let secret = |word: &str| json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "key"}, "stringData": {"word": word}});
     // An application may have objects in a namespace that a person has opened for agents.
     let open = json!({"metadata": {"name": "open", "labels": {"qonnect.io/allowed": "true"}}});
@@ -123,9 +124,9 @@ async fn an_agent_applies_applications_and_cannot_take_over_the_cluster() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_installation_of_version_1_goes_on_and_gets_accounts_with_the_new_rights() {
-    let mut world = World::start(ControlPlane::start_api("agent-earlier-rights").await).await;
+    let mut world = World::without_rights(ControlPlane::start_api("agent-earlier-rights").await).await;
     kind_clusters::install(&world.client, &["../tests/versions/6820aab-rbac.yaml"]).await;
-    log_in(&world, "agent").await;
+    world.reach_by(&log_in(&world.plane.kubeconfig_path()).await);
     world.publish(&wanted(&[("web", vec![config_map("web", "1")])]));
     world.start_agent();
     world.component("web", Health::Ready, "").await;
@@ -145,8 +146,6 @@ async fn an_installation_of_version_1_goes_on_and_gets_accounts_with_the_new_rig
 #[tokio::test(flavor = "multi_thread")]
 async fn a_namespace_that_was_deleted_comes_back_with_its_account_and_its_limits() {
     let mut world = World::start(ControlPlane::start("agent-namespace").await).await;
-    kind_clusters::install(&world.client, &["agent/rbac.yaml"]).await;
-    log_in(&world, "agent").await;
     world.publish(&wanted(&[("web", vec![config_map("web", "1")])]));
     world.start_agent();
     world.component("web", Health::Ready, "").await;

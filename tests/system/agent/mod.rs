@@ -243,6 +243,7 @@ async fn foreign_objects_are_not_changed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn definitions_are_applied_first_and_an_unknown_kind_blocks_only_its_component() {
     let mut world = World::start(ControlPlane::start_api("agent-definition").await).await;
+    world.trust(&["shop"]).await;
     let definition = json!({
         "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "lamps.example.com"},
         "spec": {"group": "example.com", "scope": "Namespaced", "names": {"kind": "Lamp", "plural": "lamps"}, "versions": [

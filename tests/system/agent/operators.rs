@@ -8,10 +8,8 @@ use qonnect_schema::documents::snapshot::Health;
 use qonnect_tests::control_plane::ControlPlane;
 use serde_json::{Value, json};
 
-use super::accounts::log_in;
 use super::world::{CONFIG_MAP, DEFINITION, NAMESPACE, Wanted, World, config_map, deployment};
 use super::{merge, wanted};
-use crate::kind_clusters;
 
 const CLAIM: &str = "PersistentVolumeClaim.v1.";
 const DATABASE: &str = "Database.v1.example.org";
@@ -19,8 +17,6 @@ const DATABASE: &str = "Database.v1.example.org";
 #[tokio::test(flavor = "multi_thread")]
 async fn an_agent_observes_data_and_deletes_it_only_for_a_person() {
     let mut world = World::start(ControlPlane::start("agent-operators").await).await;
-    kind_clusters::install(&world.client, &["agent/rbac.yaml"]).await;
-    log_in(&world, "agent").await;
     define_databases(&world).await;
     world.start_agent();
 

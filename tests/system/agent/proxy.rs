@@ -21,7 +21,7 @@ async fn is_applied(world: &World, value: &str) {
 async fn a_proxy_is_used_for_all_servers_but_those_of_this_machine_and_of_no_proxy() {
     let mut world = World::start(ControlPlane::start_api("agent-proxy").await).await;
     let proxy = HttpProxy::start(&world.path("tinyproxy")).await;
-    let mut kubeconfig = Kubeconfig::read_from(world.plane.kubeconfig_path()).unwrap();
+    let mut kubeconfig = Kubeconfig::from_yaml(&world.kubeconfig().to_string()).unwrap();
     let cluster = kubeconfig.clusters[0].cluster.as_mut().unwrap();
     let api = cluster.server.as_ref().unwrap().rsplit(':').next().unwrap().parse().unwrap();
     cluster.server = Some(format!("https://{ELSEWHERE}:{api}"));

@@ -10,17 +10,11 @@ use serde_json::{Value, json};
 use super::world::{CONFIG_MAP, World, config_map};
 use super::{merge, wanted};
 
-const USER: &str = "system:serviceaccount:qonnect-system:agent";
-
 #[tokio::test(flavor = "multi_thread")]
 async fn an_agent_reports_missing_permissions_and_planned_changes() {
-    let mut world = World::start(ControlPlane::start_api("agent-questions").await).await;
+    let mut world = World::without_rights(ControlPlane::start_api("agent-questions").await).await;
     let probes = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap().local_addr().unwrap();
-    let kubeconfig = world.plane.kubeconfig_as(USER);
-    world.configure(|config| {
-        config["kubeconfig"] = kubeconfig.to_str().into();
-        config["probes"] = probes.to_string().into();
-    });
+    world.configure(|config| config["probes"] = probes.to_string().into());
 
     // Without permissions, the check names everything that is missing, and reports no other error.
     world.publish(&wanted(&[("web", vec![config_map("a", "1"), config_map("b", "1")])]));
@@ -58,8 +52,7 @@ async fn an_agent_reports_missing_permissions_and_planned_changes() {
         &world,
         "look",
         json!([
-            {"apiGroups": [""], "resources": ["nodes", "pods"], "verbs": ["get", "list", "watch"]},
-            {"apiGroups": ["*"], "resources": ["*"], "verbs": ["list"]},
+            {"apiGroups": ["*"], "resources": ["*"], "verbs": ["get", "list", "watch"]},
         ]),
     )
     .await;

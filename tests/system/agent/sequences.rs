@@ -20,6 +20,7 @@ const MANY: usize = 1_000;
 #[tokio::test(flavor = "multi_thread")]
 async fn sequences_of_changes_are_applied_correctly() {
     let mut world = World::start(ControlPlane::start("agent-steps").await).await;
+    world.trust(&["shop"]).await;
     world.lead.beat_every(Duration::from_secs(60));
     world.start_agent();
     the_first_release_needs_no_heartbeat(&mut world).await;

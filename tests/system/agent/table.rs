@@ -298,6 +298,10 @@ async fn each_kind_is_applied_assessed_maintained_and_pruned() {
     let nodes = vec![NodeSpec::new("worker", "6", "6828Mi")];
     let _kubelets = Kubelets::start(&plane.kubeconfig_path(), nodes).await;
     let mut world = World::start(plane).await;
+    // The shipped role leaves these out, because they would lift the limits of a namespace or lead calls anywhere.
+    for resource in ["resourcequotas", "limitranges", "endpoints"] {
+        world.add_rule("", resource).await;
+    }
     world.start_agent();
 
     // All objects are in one release. One that fails does not block the others.

@@ -1,27 +1,22 @@
 //! What applications can do with the shipped rights: by default, and once the owner of the cluster trusts them.
 
-use k8s_openapi::api::rbac::v1::ClusterRoleBinding;
-use kube::api::{Api, PostParams};
 use qonnect_schema::documents::snapshot::Health;
 use qonnect_schema::layout::{self, POD_SECURITY};
 use qonnect_schema::yaml;
 use qonnect_tests::control_plane::ControlPlane;
-use qonnect_tests::folder::repository;
 use serde_json::{Value, json};
 
-use super::accounts::log_in;
 use super::operators::definition;
 use super::world::{NAMESPACE, Wanted, World, config_map};
 use super::{merge, merge_as, wanted};
-use crate::kind_clusters;
 
 const ROLE: &str = "Role.v1.rbac.authorization.k8s.io";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_application_manages_the_cluster_only_once_its_owner_trusts_it() {
     let mut world = World::start(ControlPlane::start_api("agent-trust").await).await;
-    kind_clusters::install(&world.client, &["agent/rbac.yaml"]).await;
-    log_in(&world, "agent").await;
+    world.expect_refusals("customresourcedefinitions");
+    world.expect_refusals("rolebindings");
 
     check_names_missing_rights_before_the_first_apply(&mut world);
     world.start_agent();
@@ -134,12 +129,7 @@ async fn a_manifest_raises_the_pod_security_but_cannot_lower_it(world: &mut Worl
 
 async fn a_trusted_operator_runs_beside_an_application_that_uses_it(world: &mut World) {
     world.stop_agent();
-    let installed =
-        std::fs::read_to_string(repository().join("reconciler/src/cli/clusters/join/objects.yaml")).unwrap();
-    let binding = installed.split("\n---\n").find(|text| text.contains("name: qonnect-trusted")).unwrap();
-    let bindings: Api<ClusterRoleBinding> = Api::all(world.client.clone());
-    bindings.create(&PostParams::default(), &yaml::from_str(binding).unwrap()).await.unwrap();
-    world.configure(|config| config["trusted"] = json!(["operator"]));
+    world.trust(&["operator"]).await;
     // A new pod has an empty folder, and sees the namespaces before it has their manifests.
     std::fs::remove_dir_all(world.path("data")).unwrap();
     world.start_agent();

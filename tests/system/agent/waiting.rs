@@ -13,6 +13,7 @@ use super::{merge, wanted};
 #[tokio::test(flavor = "multi_thread")]
 async fn a_component_waits_for_its_dependencies_and_a_missing_kind_is_reported() {
     let mut world = World::start(ControlPlane::start_api("agent-waiting").await).await;
+    world.add_rule("example.com", "lamps").await;
     world.start_agent();
     a_caller_waits_until_its_callee_is_ready(&mut world).await;
     a_deleted_definition_is_reported_with_its_kind(&mut world).await;

@@ -6,14 +6,17 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::api::{Api, DynamicObject};
 use kube::core::{ApiResource, GroupVersionKind};
 use qonnect::git_server::{self, GitServer};
+use qonnect_agent_core::account::Accounts;
 use qonnect_schema::api::{ReleaseFolder, ReleaseHint, Report};
-use qonnect_schema::documents::release::{ReleaseSpec, ReleasedApplication, Removal, RemovalCause};
+use qonnect_schema::documents::release::ReleaseSpec;
 use qonnect_schema::documents::snapshot::{ComponentStatus, Health};
 use qonnect_schema::{Epoch, Release, layout, yaml};
 use qonnect_tests::control_plane::ControlPlane;
+use qonnect_tests::installed::{Audit, install};
 use qonnect_tests::ports::{free_port, released};
 use qonnect_tests::process::{Process, run_command};
 use qonnect_tests::wait::wait_for;
@@ -22,12 +25,16 @@ use serde_json::{Value, json};
 
 use super::lead::Lead;
 
+mod release;
 mod ways;
+
+use release::{order, removal, render};
 
 pub(super) const CLUSTER: &str = "fog";
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(super) struct World {
+    audit: Option<Audit>,
     pub(super) plane: ControlPlane,
     pub(super) client: kube::Client,
     pub(super) lead: Lead,
@@ -50,8 +57,16 @@ pub(super) struct Wanted {
 }
 
 impl World {
-    /// Starts everything except for the agent.
+    /// Starts everything except for the agent, which will have the rights of `qonnect join`.
     pub(super) async fn start(plane: ControlPlane) -> Self {
+        let kubeconfig = install(&plane.kubeconfig_path(), false).await;
+        let world = Self { audit: Audit::of(&kubeconfig), ..Self::without_rights(plane).await };
+        world.configure(|config| config["kubeconfig"] = kubeconfig.to_str().into());
+        world
+    }
+
+    /// Starts a world for a test that gives the agent other rights.
+    pub(super) async fn without_rights(plane: ControlPlane) -> Self {
         let folder = folder::fresh(&format!("agent-{}", plane.name()));
         let repositories = folder.join("repositories");
         std::fs::create_dir_all(&repositories).unwrap();
@@ -67,11 +82,12 @@ impl World {
             "data": "data",
             "repository": {"url": url, "branch": "qonnect/deploy"},
             "leads": [lead.url()],
-            "kubeconfig": plane.kubeconfig_path(),
+            "kubeconfig": plane.kubeconfig_as("system:serviceaccount:qonnect-system:agent"),
         });
         std::fs::write(folder.join("agent.yaml"), config.to_string()).unwrap();
         let client = plane.client().await;
         Self {
+            audit: None,
             plane,
             client,
             lead,
@@ -83,6 +99,26 @@ impl World {
             address,
             message: "release",
         }
+    }
+
+    /// Trusts applications as `qonnect join --trust` does, from the agent's next start on.
+    pub(super) async fn trust(&self, applications: &[&str]) {
+        install(&self.plane.kubeconfig_path(), true).await;
+        self.configure(|config| config["trusted"] = applications.into());
+    }
+
+    /// Lets all applications write a further resource, as the manual says.
+    pub(super) async fn add_rule(&self, group: &str, resource: &str) {
+        let rule = json!({"apiGroups": [group], "resources": [resource], "verbs": ["create", "patch", "update", "delete"]});
+        let roles: Api<ClusterRole> = Api::all(self.client.clone());
+        let mut role = roles.get(Accounts::ROLE).await.unwrap();
+        role.rules.get_or_insert_default().push(serde_json::from_value(rule).unwrap());
+        roles.replace(Accounts::ROLE, &Default::default(), &role).await.unwrap();
+    }
+
+    /// Keeps the test from failing because the API server refuses requests for a resource.
+    pub(super) fn expect_refusals(&mut self, resource: &'static str) {
+        self.audit.as_mut().unwrap().refused.push(resource);
     }
 
     /// Stops the Git server and the lead.
@@ -377,66 +413,6 @@ pub(super) fn deployment(name: &str, cpu: &str) -> Value {
             "spec": {"containers": [{"name": "main", "image": "web:1", "resources": {"requests": {"cpu": cpu, "memory": "64Mi"}}}]},
         }},
     })
-}
-
-/// Adds the labels that leads add. Each file has one object.
-fn render(wanted: &Wanted) -> BTreeMap<String, String> {
-    let mut files = BTreeMap::new();
-    for (application, component, objects) in &wanted.components {
-        let namespace = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": application}});
-        let path = format!("{application}/{}", layout::NAMESPACE);
-        files.insert(path, yaml::to_string(&labelled(namespace, application, None)).unwrap());
-        for (at, object) in objects.iter().enumerate() {
-            let mut object = labelled(object.clone(), application, Some(component));
-            let is_namespaced = object["kind"] != "CustomResourceDefinition" && object["kind"] != "Blueprint";
-            if is_namespaced && object["metadata"]["namespace"].is_null() {
-                object["metadata"]["namespace"] = (*application).into();
-            }
-            let path = format!("{application}/{component}/{at:02}.yaml");
-            files.insert(path, yaml::to_string(&object).unwrap());
-        }
-    }
-    files
-}
-
-fn labelled(mut object: Value, application: &str, component: Option<&str>) -> Value {
-    let labels = &mut object["metadata"]["labels"];
-    labels[layout::label::MANAGED_BY] = layout::label::QONNECT.into();
-    labels[layout::label::APPLICATION] = application.into();
-    if let Some(component) = component {
-        labels[layout::label::COMPONENT] = component.into();
-        if object["kind"] == "Deployment" {
-            let labels = &mut object["spec"]["template"]["metadata"]["labels"];
-            labels[layout::label::APPLICATION] = application.into();
-            labels[layout::label::COMPONENT] = component.into();
-        }
-    }
-    object
-}
-
-fn order(wanted: &Wanted) -> Vec<ReleasedApplication> {
-    let mut order: Vec<ReleasedApplication> = Vec::new();
-    for (application, component, _) in &wanted.components {
-        match order.iter_mut().find(|released| released.application == *application) {
-            Some(released) => released.components.push(component.to_string()),
-            None => order.push(ReleasedApplication {
-                application: application.to_string(),
-                namespace: application.to_string(),
-                components: vec![component.to_string()],
-                depends_on: BTreeMap::new(),
-            }),
-        }
-    }
-    order
-}
-
-fn removal((application, component): &(&str, &str)) -> Removal {
-    Removal {
-        application: application.to_string(),
-        component: component.to_string(),
-        cause: RemovalCause::ComponentDeleted,
-        intent: "1".into(),
-    }
 }
 
 pub(super) fn git(folder: &Path, arguments: &[&str]) -> String {

@@ -4,6 +4,7 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: longhorn-system
+  labels: {pod-security.kubernetes.io/enforce: privileged}
 ---
 # Source: blocks/templates/priorityclass.yaml
 apiVersion: scheduling.k8s.io/v1

@@ -1,5 +1,7 @@
 //! Proxies between the agent, the API server and Git.
 
+use std::path::Path;
+
 use qonnect_tests::api_proxy::ApiProxy;
 use qonnect_tests::proxy::Proxy;
 use serde_json::{Value, json};
@@ -30,9 +32,10 @@ impl World {
         api
     }
 
-    /// Returns the administrator's kubeconfig.
+    /// Returns the kubeconfig of the agent.
     pub(in super::super) fn kubeconfig(&self) -> Value {
-        serde_json::from_slice(&std::fs::read(self.plane.kubeconfig_path()).unwrap()).unwrap()
+        let read = |path: &Path| serde_json::from_slice::<Value>(&std::fs::read(path).unwrap()).unwrap();
+        read(read(&self.path("agent.yaml"))["kubeconfig"].as_str().unwrap().as_ref())
     }
 
     /// Sets the kubeconfig of the agent for its next start.
