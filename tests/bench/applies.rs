@@ -1,5 +1,5 @@
 //! The time that an agent needs on a real API server, compared with `kubectl apply --server-side` of the same files,
-//! and the data that it fetches.
+//! what refused objects of another application add to it, and the data that the agent fetches.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -7,6 +7,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{Api, ListParams};
 use qonnect::git_server::{self, GitServer};
 use qonnect_git::{Credentials, Depth, Mirror, Remote};
@@ -15,11 +16,11 @@ use qonnect_schema::{Epoch, Release, layout, yaml};
 use qonnect_tests::control_plane::ControlPlane;
 use qonnect_tests::process::{Process, run_command};
 use qonnect_tests::proxy::Proxy;
-use qonnect_tests::{folder, programs};
+use qonnect_tests::{folder, installed, programs};
 use serde_json::json;
 
 use crate::agents::{at_rest, cpu};
-use crate::figures::{Figures, ms};
+use crate::figures::{Figures, median_of, ms};
 
 const COUNTS: [usize; 3] = [100, 1_000, 4_000];
 /// A longer time means that something is broken, not slow.
@@ -30,6 +31,10 @@ const IDLE: Duration = Duration::from_secs(30);
 const CLUSTER: &str = "fog";
 const BRANCH: &str = "qonnect/deploy";
 const CLUSTERS: usize = 500;
+/// About as many definitions as the charts of large operators bring.
+const REFUSED: usize = 25;
+/// How often each side of that comparison runs.
+const ROUNDS: usize = 3;
 const FETCH_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(crate) fn measure(figures: &mut Figures) {
@@ -50,6 +55,13 @@ pub(crate) fn measure(figures: &mut Figures) {
             figures.add("agent_idle_mcpu_1000", applied.idle_mcpu, "mCPU");
             figures.add("agent_rss_1000_objects_mib", applied.resident_mib, "MiB");
         }
+    }
+    let name = format!("apply_beside_{REFUSED}_refused_ms");
+    if figures.wants(&[&name]) {
+        let run = |round, refused| runtime.block_on(beside_refused(round, refused));
+        let (beside, alone): (Vec<_>, Vec<_>) =
+            (0..ROUNDS).map(|round| (run(round, REFUSED), run(round, 0))).unzip();
+        figures.add_compared(&name, ms(median_of(beside)), "ms", ms(median_of(alone)));
     }
     if figures.wants(&["fetch_bytes_one_line", "fetch_bytes_first_500_clusters"]) {
         let (first, line) = runtime.block_on(fetches());
@@ -73,18 +85,7 @@ struct Applied {
 async fn apply(count: usize) -> Applied {
     let name = format!("bench-apply-{count}");
     let (plane, place) = (ControlPlane::start_api(&name).await, folder::fresh(&name));
-    let repository = place.join("fleet.git");
-    git(&place, &["init", "--quiet", "--bare", "fleet.git"]);
-    git(&place, &["clone", "--quiet", "fleet.git", "work"]);
-    publish(&place.join("work"), &[(CLUSTER.to_string(), objects("many", count))]);
-
-    let config = json!({
-        "cluster": CLUSTER, "data": place.join("data"), "kubeconfig": plane.kubeconfig_path(),
-        "repository": {"url": repository, "branch": BRANCH},
-    });
-    std::fs::write(place.join("agent.yaml"), config.to_string()).expect("the folder is writable");
-    let mut command = Command::new(programs::agent());
-    command.arg("--config").arg(place.join("agent.yaml"));
+    let command = agent_command(&place, &plane.kubeconfig_path(), objects("many", count));
     let client = plane.client().await;
     let start = Instant::now();
     let agent = Process::start("agent", command, &place.join("agent.log")).expect("the agent starts");
@@ -98,6 +99,40 @@ async fn apply(count: usize) -> Applied {
     drop(agent);
     let kubectl = kubectl(&plane.kubeconfig_path(), &place, count);
     Applied { time, kubectl, idle_mcpu, resident_mib }
+}
+
+/// Returns how long an agent with the rights of `qonnect join` needs for an application, if the application before it
+/// has so many definitions, which it may not write.
+async fn beside_refused(round: usize, refused: usize) -> Duration {
+    let name = format!("bench-refused-{refused}-{round}");
+    let (plane, place) = (ControlPlane::start_api(&name).await, folder::fresh(&name));
+    let mut files = objects("many", COUNTS[0]);
+    files.extend(definitions(refused));
+    let command = agent_command(&place, &installed::agent_kubeconfig(&plane, &[]).await, files);
+    let client = plane.client().await;
+    let start = Instant::now();
+    let agent = Process::start("agent", command, &place.join("agent.log")).expect("the agent starts");
+    until(&client, "many", COUNTS[0], start, &agent).await;
+    let time = start.elapsed();
+
+    let defined = Api::<CustomResourceDefinition>::all(client).list(&ListParams::default()).await;
+    assert!(defined.expect("the API server answers").items.is_empty(), "not refused\n{}", agent.tail());
+    time
+}
+
+/// Publishes these files in a new repository, and returns the command that starts an agent for it.
+fn agent_command(place: &Path, kubeconfig: &Path, files: BTreeMap<String, String>) -> Command {
+    git(place, &["init", "--quiet", "--bare", "fleet.git"]);
+    git(place, &["clone", "--quiet", "fleet.git", "work"]);
+    publish(&place.join("work"), &[(CLUSTER.to_string(), files)]);
+    let config = json!({
+        "cluster": CLUSTER, "data": place.join("data"), "kubeconfig": kubeconfig,
+        "repository": {"url": place.join("fleet.git"), "branch": BRANCH},
+    });
+    std::fs::write(place.join("agent.yaml"), config.to_string()).expect("the folder is writable");
+    let mut command = Command::new(programs::agent());
+    command.arg("--config").arg(place.join("agent.yaml"));
+    command
 }
 
 /// Applies the same objects to another namespace with `kubectl`. Returns `None` if it is not installed.
@@ -155,12 +190,39 @@ fn objects(namespace: &str, count: usize) -> BTreeMap<String, String> {
     files
 }
 
+/// Returns the application `lamps` with so many CustomResourceDefinitions, in the form of [`objects`].
+fn definitions(count: usize) -> BTreeMap<String, String> {
+    let labels = json!({
+        "app.kubernetes.io/managed-by": "qonnect", "app.kubernetes.io/part-of": "lamps",
+        "qonnect.io/application": "lamps", "qonnect.io/component": "main",
+    });
+    let namespace =
+        json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "lamps", "labels": labels}});
+    let mut files = BTreeMap::from([(format!("lamps/{}", layout::NAMESPACE), namespace.to_string())]);
+    for at in 0..count {
+        let schema = json!({"openAPIV3Schema": {"type": "object"}});
+        let definition = json!({
+            "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+            "metadata": {"name": format!("lamp{at}s.example.org"), "labels": labels},
+            "spec": {
+                "group": "example.org", "scope": "Namespaced",
+                "names": {"kind": format!("Lamp{at}"), "plural": format!("lamp{at}s")},
+                "versions": [{"name": "v1", "served": true, "storage": true, "schema": schema}],
+            },
+        });
+        files.insert(format!("lamps/main/{at:05}-definition.yaml"), definition.to_string());
+    }
+    files
+}
+
 /// Commits and pushes a release for each cluster. Returns the commit.
 fn publish(work: &Path, clusters: &[(String, BTreeMap<String, String>)]) -> String {
     for (cluster, files) in clusters {
-        let order = ReleasedApplication {
-            application: "many".into(),
-            namespace: "many".into(),
+        let applications =
+            files.keys().filter_map(|path| path.strip_suffix(layout::NAMESPACE)?.strip_suffix('/'));
+        let released = |application: &str| ReleasedApplication {
+            application: application.into(),
+            namespace: application.into(),
             components: vec!["main".into()],
             depends_on: BTreeMap::new(),
         };
@@ -168,7 +230,7 @@ fn publish(work: &Path, clusters: &[(String, BTreeMap<String, String>)]) -> Stri
             generation: 1,
             epoch: Epoch { era: 1, term: 1, node: 1 },
             revision: "0123abc".into(),
-            order: vec![order],
+            order: applications.map(released).collect(),
             removals: vec![],
             digest: layout::digest(files.iter().map(|(path, text)| (path.as_str(), text.as_bytes()))),
             decommissioned: false,
