@@ -49,8 +49,8 @@ applications:
 replicas: auto
 
 persistence:
-  # -- Keep the copy of the last release on a volume instead of in a Secret, for very large releases. No agent stands by then.
-  enabled: false
+  # -- Keep the copy of the last release on a volume instead of in a Secret, for very large releases. No agent stands by then. `auto`: only if the agent has a volume already
+  enabled: auto
   # -- Size of the volume
   size: 1Gi
   # -- Default: the default class of the cluster. New clusters of EKS have none.

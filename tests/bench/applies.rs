@@ -108,7 +108,7 @@ async fn beside_refused(round: usize, refused: usize) -> Duration {
     let (plane, place) = (ControlPlane::start_api(&name).await, folder::fresh(&name));
     let mut files = objects("many", COUNTS[0]);
     files.extend(definitions(refused));
-    let command = agent_command(&place, &installed::agent_kubeconfig(&plane, &[]).await, files);
+    let command = agent_command(&place, &installed::install(&plane.kubeconfig_path(), false).await, files);
     let client = plane.client().await;
     let start = Instant::now();
     let agent = Process::start("agent", command, &place.join("agent.log")).expect("the agent starts");

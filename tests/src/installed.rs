@@ -195,6 +195,7 @@ impl<'a> Request<'a> {
             need.when != When::MakesNoAccounts
                 && (need.group, need.resource) == (self.group, self.resource)
                 && need.verbs.contains(&self.verb)
+                && need.name.is_none_or(|name| name == self.name)
                 && need.namespace.is_none_or(|namespace| namespace == self.namespace)
         };
         // Everybody may discover the API, and ask for their own rights.

@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/instance: qonnect-agent
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: qonnect
 spec:
   podSelector:
@@ -27,9 +27,21 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
   name: agent
   namespace: qonnect-system
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  labels:
+    app.kubernetes.io/instance: qonnect-agent
+    app.kubernetes.io/name: qonnect-agent
+    app.kubernetes.io/part-of: qonnect
+    app.kubernetes.io/version: 0.3.0
+  name: qonnect-release
+  namespace: qonnect-system
+type: Opaque
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -39,7 +51,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/instance: qonnect-agent
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: qonnect
 data:
   agent.yaml: |
@@ -55,20 +67,6 @@ data:
       tokenFile: /etc/qonnect-secrets/git/token
       url: https://git.example.org/fleet.git
 ---
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: qonnect-agent
-  namespace: qonnect-system
-  labels:
-    app.kubernetes.io/name: qonnect-agent
-    app.kubernetes.io/instance: qonnect-agent
-    app.kubernetes.io/version: "0.2.0"
-    app.kubernetes.io/part-of: qonnect
-spec:
-  accessModes: [ReadWriteOnce]
-  resources: {requests: {storage: 1Gi}}
----
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -76,7 +74,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
   name: qonnect-agent
 rules:
 - apiGroups:
@@ -130,6 +128,30 @@ rules:
   - nodes
   verbs:
   - list
+- apiGroups:
+  - storage.k8s.io
+  resources:
+  - storageclasses
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - gateway.networking.k8s.io
+  resources:
+  - gatewayclasses
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resources:
+  - resourcequotas
+  verbs:
+  - get
+  - list
+  - watch
 - apiGroups:
   - ""
   resources:
@@ -206,6 +228,8 @@ rules:
   - delete
 - apiGroups:
   - multicluster.x-k8s.io
+  - networking.fleet.azure.com
+  - net.gke.io
   resources:
   - serviceexports
   verbs:
@@ -237,7 +261,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
   name: qonnect-application
 rules:
 - apiGroups:
@@ -403,7 +427,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
   name: qonnect-agent
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -421,7 +445,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
   name: qonnect-agent
   namespace: qonnect-system
 rules:
@@ -441,11 +465,27 @@ rules:
   - ""
   resourceNames:
   - qonnect-identity
+  - qonnect-release
   resources:
   - secrets
   verbs:
   - get
   - patch
+- apiGroups:
+  - coordination.k8s.io
+  resources:
+  - leases
+  verbs:
+  - create
+- apiGroups:
+  - coordination.k8s.io
+  resourceNames:
+  - qonnect-agent
+  resources:
+  - leases
+  verbs:
+  - get
+  - update
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -454,7 +494,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
   name: qonnect-agent
   namespace: qonnect-system
 roleRef:
@@ -474,11 +514,11 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/instance: qonnect-agent
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: qonnect
 spec:
-  replicas: 1
-  # Two agents would wait for the same volume.
+  replicas: 2
+  # The agents before may take no part in the election, or hold the volume.
   strategy: {type: Recreate}
   selector:
     matchLabels:
@@ -504,12 +544,24 @@ spec:
         runAsUser: 65532
         seccompProfile:
           type: RuntimeDefault
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: agent
+                  app.kubernetes.io/instance: qonnect-agent
+                  app.kubernetes.io/name: qonnect-agent
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       containers:
         - name: agent
           image: "qonnect-agent:local"
           imagePullPolicy: IfNotPresent
           env:
             - {name: NO_COLOR, value: "1"}
+            - {name: QONNECT_AGENT_ELECT_AS, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -522,6 +574,7 @@ spec:
             - {name: secret-identity, mountPath: /etc/qonnect-secrets/identity, readOnly: true}
           args:
             - --config=/etc/qonnect/agent.yaml
+            - --elect-as=$(QONNECT_AGENT_ELECT_AS)
           ports:
             - {name: probes, containerPort: 7481}
           # /healthz does not depend on Git, leads or the API server: without them the agent goes on, and a restart would not help.
@@ -544,7 +597,7 @@ spec:
         - {name: tmp, emptyDir: {}}
         - {name: secret-git, secret: {secretName: qonnect-git, defaultMode: 0440}}
         - {name: secret-identity, secret: {secretName: qonnect-identity, defaultMode: 0440}}
-        - {name: data, persistentVolumeClaim: {claimName: qonnect-agent}}
+        - {name: data, emptyDir: {}}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -553,7 +606,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
   name: qonnect-agent
 spec:
   failurePolicy: Fail
@@ -617,6 +670,8 @@ spec:
       - listenersets
     - apiGroups:
       - multicluster.x-k8s.io
+      - networking.fleet.azure.com
+      - net.gke.io
       apiVersions:
       - '*'
       operations:
@@ -630,6 +685,12 @@ spec:
       request.operation == 'CREATE')
     message: the agent changes only the namespaces that it has made, or that a person
       has labelled with qonnect.io/allowed=true
+  - expression: request.resource.resource != 'namespaces' || request.operation ==
+      'DELETE' || variables.ranks[variables.level] >= variables.ranks[variables.floor]
+      || (request.operation == 'UPDATE' && variables.ranks[variables.level] >= variables.ranks[variables.levelBefore])
+    message: the agent may not lower the pod security of a namespace below the variable
+      `floor` of this policy; after a change of the agent's podSecurity, run `qonnect
+      upgrade` or change the variable
   variables:
   - expression: 'request.resource.resource == ''namespaces'' ? oldObject : namespaceObject'
     name: holder
@@ -640,6 +701,18 @@ spec:
       == 'qonnect') || (request.resource.resource != 'namespaces' && 'qonnect.io/allowed'
       in variables.labels && variables.labels['qonnect.io/allowed'] == 'true')
     name: isOurs
+  - expression: '''baseline'''
+    name: floor
+  - expression: '{''privileged'': 0, ''baseline'': 1, ''restricted'': 2}'
+    name: ranks
+  - expression: '''pod-security.kubernetes.io/enforce'''
+    name: enforce
+  - expression: 'variables.enforce in variables.labels ? variables.labels[variables.enforce]
+      : ''privileged'''
+    name: levelBefore
+  - expression: 'has(object.metadata.labels) && variables.enforce in object.metadata.labels
+      ? object.metadata.labels[variables.enforce] : ''privileged'''
+    name: level
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -648,7 +721,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.2.0
+    app.kubernetes.io/version: 0.3.0
   name: qonnect-agent
 spec:
   policyName: qonnect-agent

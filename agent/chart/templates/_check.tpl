@@ -25,7 +25,7 @@
 {{- end }}
 {{- fail (printf "\n\nidentity.secretName is empty: create a Secret with the certificate of this cluster, which `qonnect certs --out ~/qonnect-certs --cluster %s` makes:\n  certs=~/qonnect-certs\n  kubectl -n qonnect-system create secret generic qonnect-identity --from-file=tls.crt=$certs/cluster-%s.pem --from-file=tls.key=$certs/cluster-%s.key --from-file=ca.crt=$certs/ca.pem\nand set identity.secretName=qonnect-identity\n" $cluster $cluster $cluster) }}
 {{- end }}
-{{- if and .Values.persistence.enabled (gt (int .Values.replicas) 1) }}
+{{- if and (include "qonnect-agent.hasVolume" .) (gt (int .Values.replicas) 1) }}
 {{- fail "\n\nreplicas is above 1, but only one agent can use the volume: set persistence.enabled=false, and the agents keep their release in a Secret\n" }}
 {{- end }}
 {{- range .Values.extraSecrets }}

@@ -43,3 +43,10 @@ labels:
 {{- $image := .Values.image }}
 {{- $image.repository }}{{ with $image.digest }}@{{ . }}{{ else }}:{{ $image.tag | default .Chart.AppVersion }}{{ end }}
 {{- end }}
+
+{{/* Not empty if the agent has a volume. An upgrade takes none away unless it is told to. */}}
+{{- define "qonnect-agent.hasVolume" -}}
+{{- $enabled := toString .Values.persistence.enabled }}
+{{- $claim := include "qonnect-agent.fullname" . }}
+{{- if or (eq $enabled "true") (and (eq $enabled "auto") (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim)) }}true{{ end }}
+{{- end }}

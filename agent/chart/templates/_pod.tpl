@@ -27,7 +27,9 @@ imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- $level := .Values.logs.level | empty | ternary list (list (dict "name" "RUST_LOG" "value" .Values.logs.level)) }}
 env:
   - {name: NO_COLOR, value: "1"}
-  - {name: QONNECT_POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  {{- if not (include "qonnect-agent.hasVolume" .) }}
+  - {name: QONNECT_AGENT_ELECT_AS, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+  {{- end }}
   {{- with concat $level .Values.extraEnv }}
   {{- toYaml . | nindent 2 }}
   {{- end }}

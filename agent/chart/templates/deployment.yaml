@@ -7,7 +7,7 @@ metadata:
 data:
   agent.yaml: |
     {{- include "qonnect-agent.config" . | nindent 4 }}
-{{- if .Values.persistence.enabled }}
+{{- if (include "qonnect-agent.hasVolume" .) }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -29,7 +29,7 @@ spec:
   {{- $replicas := .Values.replicas | default "auto" | toString }}
   {{- if ne $replicas "auto" }}
   replicas: {{ $replicas }}
-  {{- else if or .Values.persistence.enabled (eq (lookup "v1" "Node" "" "" | dig "items" list | len) 1) }}
+  {{- else if or (include "qonnect-agent.hasVolume" .) (eq (lookup "v1" "Node" "" "" | dig "items" list | len) 1) }}
   replicas: 1
   {{- else }}
   replicas: 2
@@ -58,8 +58,9 @@ spec:
           {{- include "qonnect-agent.container" . | nindent 10 }}
           args:
             - --config=/etc/qonnect/agent.yaml
-            {{- if not .Values.persistence.enabled }}
-            - --elect-as=$(QONNECT_POD)
+            {{- if not (include "qonnect-agent.hasVolume" .) }}
+            {{- /* An older agent would ignore the variable, and act beside the other one. It refuses the flag. */}}
+            - --elect-as=$(QONNECT_AGENT_ELECT_AS)
             {{- end }}
             {{- if eq .Values.logs.format "json" }}
             - --log-json
@@ -79,7 +80,7 @@ spec:
             {{- toYaml .Values.resources | nindent 12 }}
       volumes:
         {{- include "qonnect-agent.volumes" . | nindent 8 }}
-        {{- if .Values.persistence.enabled }}
+        {{- if (include "qonnect-agent.hasVolume" .) }}
         - {name: data, persistentVolumeClaim: {claimName: {{ $name }}}}
         {{- else }}
         - {name: data, emptyDir: {}}

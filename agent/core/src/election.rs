@@ -13,6 +13,11 @@
 
 use std::time::Duration;
 
+/// The name of the Lease.
+pub const LEASE: &str = "qonnect-agent";
+/// The name of the Secret in which the agents share their release.
+pub const COPY: &str = "qonnect-release";
+
 /// How often each agent reads the Lease, and the holder renews it.
 pub const EVERY: Duration = Duration::from_secs(2);
 /// How long the Lease has to stay unchanged before another agent takes it. With two rounds and a heartbeat, it is well below `lostAfter`.

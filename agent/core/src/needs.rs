@@ -2,6 +2,7 @@
 //!
 //! `qonnect-agent check` tests them. Every test with a real API server fails if the agent uses a right that is not here.
 
+use crate::election::{COPY, LEASE};
 use crate::inventory::NAMESPACE;
 
 /// Verbs on a resource, and what goes wrong without them.
@@ -12,6 +13,8 @@ pub struct Need {
     pub resource: &'static str,
     /// `None`: all namespaces.
     pub namespace: Option<&'static str>,
+    /// `None`: all objects.
+    pub name: Option<&'static str>,
     pub verbs: &'static [&'static str],
     pub consequence: &'static str,
 }
@@ -26,8 +29,12 @@ pub enum When {
     MakesNoAccounts,
     /// Those that get their certificate from the leads. The right is needed only for the Secret that holds it.
     Enrols,
+    /// Those that elect the one that acts.
+    Elects,
 }
 
+const COORDINATION: &str = "coordination.k8s.io";
+const NO_ELECTION: &str = "each agent acts as if it were alone";
 const READ: &[&str] = &["get", "list", "watch"];
 
 const fn always(
@@ -36,12 +43,16 @@ const fn always(
     verbs: &'static [&'static str],
     consequence: &'static str,
 ) -> Need {
-    Need { when: When::Always, group, resource, namespace: None, verbs, consequence }
+    Need { when: When::Always, group, resource, namespace: None, name: None, verbs, consequence }
 }
 
 impl Need {
     const fn at_home(self) -> Self {
         Self { namespace: Some(NAMESPACE), ..self }
+    }
+
+    const fn named(self, name: &'static str) -> Self {
+        Self { name: Some(name), ..self }
     }
 
     const fn only(self, when: When) -> Self {
@@ -80,6 +91,10 @@ pub const NEEDS: &[Need] = &[
         &["list"],
         "autoscalers that others have made are overruled",
     ),
+    always("storage.k8s.io", "storageclasses", READ, "plans do not know the storage classes"),
+    always("networking.k8s.io", "ingressclasses", READ, "plans do not know the ingress classes"),
+    always("gateway.networking.k8s.io", "gatewayclasses", READ, "plans do not know the gateway classes"),
+    always("", "resourcequotas", READ, "plans do not know the quotas"),
     always("metrics.k8s.io", "nodes", &["list"], "the usage of the nodes is not measured"),
     always("", "serviceaccounts", &["create", "patch"], "applications get no accounts")
         .only(When::MakesAccounts),
@@ -94,4 +109,10 @@ pub const NEEDS: &[Need] = &[
     always("", "secrets", &["get", "patch"], "the certificate is neither read nor renewed")
         .at_home()
         .only(When::Enrols),
+    always(COORDINATION, "leases", &["create"], NO_ELECTION).at_home().only(When::Elects),
+    always(COORDINATION, "leases", &["get", "update"], NO_ELECTION).at_home().named(LEASE).only(When::Elects),
+    always("", "secrets", &["get", "patch"], "a new pod needs Git or a lead")
+        .at_home()
+        .named(COPY)
+        .only(When::Elects),
 ];

@@ -150,12 +150,15 @@ async fn rights(
     findings: &mut Findings,
 ) {
     for need in NEEDS {
-        let right = Right::new(need.group, need.resource, need.namespace, need.verbs);
+        let right = Right::new(need.group, need.resource, need.namespace, need.verbs).named(need.name);
         let right = match need.when {
             When::Always => Some(right),
             When::MakesAccounts => makes_accounts.then_some(right),
             When::MakesNoAccounts => (!makes_accounts).then_some(right),
-            When::Enrols => config.enrolment.as_ref().map(|enrolment| right.named(&enrolment.secret_name)),
+            When::Enrols => {
+                config.enrolment.as_ref().map(|enrolment| right.named(Some(&enrolment.secret_name)))
+            }
+            When::Elects => config.elect_as.is_some().then_some(right),
         };
         if let Some(right) = right {
             check_right(cluster, &right, need.consequence, findings).await;

@@ -7,13 +7,12 @@ use k8s_openapi::api::coordination::v1::{Lease, LeaseSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::api::{Api, PostParams};
 use kube::core::ObjectMeta;
-use qonnect_agent_core::election::{DURATION, Record};
+use qonnect_agent_core::election::{DURATION, LEASE, Record};
 use qonnect_agent_core::inventory::NAMESPACE;
 
 use super::client::Cluster;
 use super::failure::{FORBIDDEN, NOT_FOUND, failure};
 
-const NAME: &str = "qonnect-agent";
 /// The annotation with the incarnation of the last holder.
 const INCARNATION: &str = "qonnect.io/incarnation";
 
@@ -38,7 +37,7 @@ impl From<kube::Error> for LeaseError {
 
 impl Cluster {
     pub(crate) async fn read_lease(&self) -> Result<Option<Record>, LeaseError> {
-        let Some(Lease { metadata, spec }) = self.leases().get_opt(NAME).await? else { return Ok(None) };
+        let Some(Lease { metadata, spec }) = self.leases().get_opt(LEASE).await? else { return Ok(None) };
         let annotations = metadata.annotations.unwrap_or_default();
         Ok(Some(Record {
             holder: spec.and_then(|spec| spec.holder_identity).filter(|holder| !holder.is_empty()),
@@ -52,7 +51,7 @@ impl Cluster {
         let exists = !record.version.is_empty();
         let lease = Lease {
             metadata: ObjectMeta {
-                name: Some(NAME.into()),
+                name: Some(LEASE.into()),
                 annotations: Some(BTreeMap::from([(INCARNATION.into(), record.incarnation.to_string())])),
                 resource_version: exists.then_some(record.version),
                 ..ObjectMeta::default()
@@ -67,7 +66,7 @@ impl Cluster {
         };
         let (leases, params) = (self.leases(), PostParams::default());
         match exists {
-            true => leases.replace(NAME, &params, &lease).await?,
+            true => leases.replace(LEASE, &params, &lease).await?,
             false => leases.create(&params, &lease).await?,
         };
         Ok(())

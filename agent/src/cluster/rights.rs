@@ -51,12 +51,12 @@ impl Right {
             Some((namespace, name)) => ("serviceaccounts", Some(namespace), name),
             None => ("users", None, user),
         };
-        Self::new("", resource, namespace, &["impersonate"]).named(name)
+        Self::new("", resource, namespace, &["impersonate"]).named(Some(name))
     }
 
-    /// Returns the same right for one object only.
-    pub(crate) fn named(self, name: &str) -> Self {
-        Self { name: Some(name.into()), ..self }
+    /// Returns the same right for one object only; `None`: for all.
+    pub(crate) fn named(self, name: Option<&str>) -> Self {
+        Self { name: name.map(Into::into), ..self }
     }
 }
 

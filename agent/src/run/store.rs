@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use flate2::Compression;
 use flate2::read::{GzDecoder, GzEncoder};
+use qonnect_agent_core::election::COPY;
 use qonnect_agent_core::inventory::NAMESPACE;
 use qonnect_net::retry::Backoff;
 use qonnect_schema::api::ReleaseFolder;
@@ -24,7 +25,6 @@ use crate::cluster::{Cluster, ObjectFailure};
 use crate::disk::Disk;
 use crate::repository::Repository;
 
-const SECRET: &str = "qonnect-release";
 const KEY: &str = "release.json.gz";
 /// A Secret holds 1 MiB.
 const BYTES_MAX: usize = 1_000_000;
@@ -50,7 +50,7 @@ impl Store {
     /// Returns the copy in the cluster; `None` if there is none, or if it is damaged. The caller has to verify it.
     pub(super) async fn copy(&self) -> Option<ReleaseFolder> {
         for _ in 0..READS_MAX {
-            match self.cluster.own_bytes(SECRET, KEY).await {
+            match self.cluster.own_bytes(COPY, KEY).await {
                 Ok(packed) => {
                     *self.stored.lock().await = Sha256::digest(&packed).to_vec();
                     return unpack(&packed);
@@ -95,7 +95,7 @@ impl Store {
                 if !failure.transient && told.as_ref() != Some(&failure.reason) {
                     let why = &failure.message;
                     let problem = format!(
-                        "the Secret {NAMESPACE}/{SECRET} has no copy of the release, so a new pod of the agent needs Git or a lead: {why}"
+                        "the Secret {NAMESPACE}/{COPY} has no copy of the release, so a new pod of the agent needs Git or a lead: {why}"
                     );
                     problems.send(problem).await.ok();
                     told = Some(failure.reason);
@@ -123,7 +123,7 @@ impl Store {
         if *stored != hash {
             // The outcome of a request that fails is unknown.
             stored.clear();
-            self.cluster.set_own_bytes(SECRET, KEY, bytes).await?;
+            self.cluster.set_own_bytes(COPY, KEY, bytes).await?;
             *stored = hash;
         }
         let too_large = format!(

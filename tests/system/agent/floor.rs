@@ -21,7 +21,8 @@ async fn sets(namespaces: &Api<Namespace>, name: &str, level: Option<&str>, para
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_account_of_the_agent_cannot_lower_pod_security() {
-    let world = World::start(ControlPlane::start_api("agent-floor").await).await;
+    let mut world = World::start(ControlPlane::start_api("agent-floor").await).await;
+    world.expect_refusals("namespaces");
     let agent: Api<Namespace> =
         Api::all(world.plane.client_as("system:serviceaccount:qonnect-system:agent").await);
     let (real, dry) = (PatchParams::apply("qonnect"), PatchParams::apply("qonnect").dry_run());

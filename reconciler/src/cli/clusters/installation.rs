@@ -85,7 +85,18 @@ pub(super) fn installed(config: &str, image: &str) -> anyhow::Result<Vec<Value>>
     let documents = OBJECTS.split("\n---\n").skip(1).map(yaml::from_str::<Value>);
     let all = documents.collect::<Result<Vec<_>, _>>()?.into_iter();
     let needed = all.filter(|object| trusts || object["metadata"]["name"] != TRUSTED);
-    Ok(needed.map(|object| adapted(object, config, floor(&fields), image)).collect())
+    let mut objects: Vec<Value> = needed.map(|object| adapted(object, config, image)).collect();
+    set_floor(&mut objects, floor(&fields));
+    Ok(objects)
+}
+
+/// Sets the lowest pod security that the admission policy lets the agent give to a namespace.
+fn set_floor(objects: &mut [Value], level: &str) {
+    let variables =
+        objects.iter_mut().filter_map(|object| object.pointer_mut("/spec/variables")?.as_array_mut());
+    for variable in variables.flatten().filter(|variable| variable["name"] == "floor") {
+        variable["expression"] = format!("'{level}'").into();
+    }
 }
 
 /// Returns the lowest pod security that an agent with this configuration gives to namespaces.
@@ -106,8 +117,9 @@ fn deployment(objects: &mut [Value]) -> anyhow::Result<&mut Value> {
     objects.iter_mut().find(|object| object["kind"] == "Deployment").context("the agent has no Deployment")
 }
 
-/// Lets one agent run without an election, which agents before version 0.3 do not know.
-pub(super) fn without_standby(objects: &mut [Value]) -> anyhow::Result<()> {
+/// Adapts the objects to an agent before version 0.3. It knows no election, and labels a namespace only after it has made it.
+pub(super) fn for_old_image(objects: &mut [Value]) -> anyhow::Result<()> {
+    set_floor(objects, "privileged");
     deployment(objects)?["spec"]["replicas"] = 1.into();
     if let Some(arguments) = template(objects)?["spec"]["containers"][0]["args"].as_array_mut() {
         arguments.retain(|argument| !argument.as_str().is_some_and(|text| text.starts_with(ELECT_AS)));
@@ -159,16 +171,9 @@ pub(super) fn text(objects: &[Value]) -> anyhow::Result<String> {
 }
 
 /// Fills in what differs between clusters.
-fn adapted(mut object: Value, config: &str, floor: &str, image: &str) -> Value {
+fn adapted(mut object: Value, config: &str, image: &str) -> Value {
     match object["kind"].as_str() {
         Some("ConfigMap") => object["data"]["agent.yaml"] = config.into(),
-        Some("ValidatingAdmissionPolicy") => {
-            for variable in object["spec"]["variables"].as_array_mut().into_iter().flatten() {
-                if variable["name"] == "floor" {
-                    variable["expression"] = format!("'{floor}'").into();
-                }
-            }
-        }
         Some("Deployment") => {
             let template = &mut object["spec"]["template"];
             // The pod starts again when its configuration changes.
@@ -269,8 +274,9 @@ mod tests {
             (deployment["spec"]["replicas"].as_u64(), deployment.to_string().contains(ELECT_AS))
         };
         assert_eq!(agents(&mut objects), (Some(2), true));
-        without_standby(&mut objects).unwrap();
+        for_old_image(&mut objects).unwrap();
         assert_eq!(agents(&mut objects), (Some(1), false));
+        assert!(json!(objects).to_string().contains(r#""'privileged'""#));
     }
 
     #[test]

@@ -23,9 +23,9 @@ pub(crate) struct Args {
     image: String,
     #[command(flatten)]
     trust: Trust,
-    /// Run one agent without an election; an image before version 0.3 needs this
+    /// The image is older than version 0.3: run no standby, and leave the pod security to the agent
     #[arg(long)]
-    no_standby: bool,
+    old_image: bool,
     /// Context of the kubeconfig, if not the current one
     #[arg(long, value_name = "NAME")]
     context: Option<String>,
@@ -52,8 +52,8 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
     }
     let mut objects = installation::installed(&config, &args.image)?;
     installation::fit(context, &mut objects)?;
-    if args.no_standby {
-        installation::without_standby(&mut objects)?;
+    if args.old_image {
+        installation::for_old_image(&mut objects)?;
     }
 
     if args.dry_run {
