@@ -98,10 +98,15 @@ impl Facts {
         self.pods.known.iter().filter(move |(id, _)| !matches!(state.operated_pod(id), Some((_, true))))
     }
 
-    pub(crate) fn offered(&mut self, Offered { discovery, classes, quotas }: Offered, state: &State) {
+    pub(crate) fn offered(
+        &mut self,
+        Offered { discovery, classes, granted, quotas }: Offered,
+        state: &State,
+    ) {
         let [storage_classes, ingress_classes, gateway_classes] = classes;
         let kinds = discovery.map(|discovery| state.offers(&discovery)).unwrap_or_default();
-        self.offers = Some(Offers { storage_classes, ingress_classes, gateway_classes, quotas, ..kinds });
+        self.offers =
+            Some(Offers { storage_classes, ingress_classes, gateway_classes, granted, quotas, ..kinds });
     }
 
     pub(crate) fn knows_offers(&self) -> bool {

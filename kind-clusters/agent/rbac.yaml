@@ -41,7 +41,10 @@ rules:
     resources: [gatewayclasses]
     verbs: [get, list, watch]
   - apiGroups: [""]
-    resources: [resourcequotas]
+    resources: [resourcequotas, persistentvolumes]
+    verbs: [get, list, watch]
+  - apiGroups: [rbac.authorization.k8s.io]
+    resources: [rolebindings, clusterrolebindings]
     verbs: [get, list, watch]
   # The accounts of applications, and the only role that the agent can give to them.
   - apiGroups: [""]

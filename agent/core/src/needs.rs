@@ -92,6 +92,19 @@ pub const NEEDS: &[Need] = &[
         "autoscalers that others have made are overruled",
     ),
     always("storage.k8s.io", "storageclasses", READ, "plans do not know the storage classes"),
+    always("", "persistentvolumes", READ, "plans do not know the storage classes"),
+    always(
+        "rbac.authorization.k8s.io",
+        "rolebindings",
+        READ,
+        "plans do not know which kinds applications may write",
+    ),
+    always(
+        "rbac.authorization.k8s.io",
+        "clusterrolebindings",
+        READ,
+        "plans do not know which kinds applications may write",
+    ),
     always("networking.k8s.io", "ingressclasses", READ, "plans do not know the ingress classes"),
     always("gateway.networking.k8s.io", "gatewayclasses", READ, "plans do not know the gateway classes"),
     always("", "resourcequotas", READ, "plans do not know the quotas"),
@@ -101,7 +114,7 @@ pub const NEEDS: &[Need] = &[
     always(
         "rbac.authorization.k8s.io",
         "rolebindings",
-        &["get", "create", "patch"],
+        &["create", "patch"],
         "the accounts of applications get no rights",
     )
     .only(When::MakesAccounts),

@@ -16,6 +16,10 @@ pub struct Offers {
     /// The applications that may write restricted kinds.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub trusted: BTreeSet<String>,
+    /// The namespaces whose accounts have got further roles from people. Their applications may be able to write restricted kinds.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub granted: BTreeSet<String>,
+    /// With the classes of volumes that people made, which need no StorageClass.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub storage_classes: Option<Classes>,
     #[serde(skip_serializing_if = "Option::is_none")]

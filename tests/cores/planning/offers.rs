@@ -59,6 +59,7 @@ fn a_silent_api_and_a_trusted_application_are_not_refused() {
     for offers in [
         "groups: {example.org: {incomplete: true}}",
         "groups: {example.org: {restricted: [Queue]}}, trusted: [shop]",
+        "groups: {example.org: {restricted: [Queue]}}, granted: [shop]",
     ] {
         assert!(
             decide(&scenario(&format!("offers: {{{offers}}}"), QUEUE, "")).starts_with("shop/db: a"),

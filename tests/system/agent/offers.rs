@@ -6,6 +6,7 @@ use kube::api::{Api, Patch, PatchParams};
 use qonnect_schema::documents::offers::{Classes, Offers};
 use qonnect_schema::documents::snapshot::Health;
 use qonnect_tests::control_plane::ControlPlane;
+use qonnect_tests::installed::apply;
 use serde_json::json;
 
 use super::wanted;
@@ -38,6 +39,19 @@ async fn kinds_classes_and_quotas_are_reported_when_they_change() {
         offers.storage_classes
             == Some(Classes { names: ["fast".to_owned()].into(), default: Some("fast".into()) })
             && offers.quotas.get("default").is_some_and(|quota| quota.get("requests.cpu") == 400)
+    })
+    .await;
+
+    let volume = json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "disk"}, "spec": {
+        "storageClassName": "manual", "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/data"}}});
+    let binding = json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding", "metadata": {"name": "more"},
+        "roleRef": {"kind": "ClusterRole", "name": "edit"}, "subjects": [{"kind": "ServiceAccount", "name": "qonnect", "namespace": "bank"}]});
+    for object in [volume, binding] {
+        apply(&world.client, &serde_json::from_value(object).unwrap(), &params).await.unwrap();
+    }
+    offered(&world, "what people have made by hand", |offers| {
+        offers.granted.contains("bank")
+            && offers.storage_classes.iter().any(|all| all.names.contains("manual"))
     })
     .await;
 

@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use qonnect_schema::documents::offers::{ApiGroup, Classes, Offers, is_default_class};
-use qonnect_schema::layout::SIMULATED;
+use qonnect_schema::layout::{SIMULATED, label};
 use qonnect_schema::manifest::items;
 use serde_json::Value;
 
 use crate::allow::Allowed;
+use crate::prune::MADE_BY_AGENT;
 
 /// The most kinds that are reported, some 40 KB. Only clusters with the providers of Crossplane have more; their kinds are unknown.
 const KINDS_MAX: usize = 2_000;
@@ -17,6 +18,9 @@ const CLASSES_MAX: usize = 100;
 
 /// The most namespaces whose quotas are reported, some 50 KB. Those of further namespaces are unknown.
 pub const QUOTAS_MAX: usize = 500;
+
+/// The most namespaces with further roles that are reported. If there are more, the rights of all applications are unknown.
+pub const GRANTED_MAX: usize = 500;
 
 /// What the API server says about its kinds.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -49,6 +53,32 @@ impl Class {
         let is_simulated = !object["metadata"]["annotations"][SIMULATED].is_null();
         Self { is_default: is_default_class(object), is_simulated }
     }
+}
+
+/// Returns the class of a PersistentVolume, which claims get although it may have no StorageClass. Those that name none get the empty one.
+pub fn class_of_volume(volume: &Value) -> (String, Class) {
+    let name = volume["spec"]["storageClassName"].as_str().unwrap_or_default();
+    (name.into(), Class { is_default: name.is_empty(), is_simulated: false })
+}
+
+/// Returns the namespaces to whose accounts a RoleBinding or a ClusterRoleBinding of others gives a role.
+pub fn granted_by(binding: &Value) -> BTreeSet<String> {
+    let metadata = &binding["metadata"];
+    if metadata["labels"][label::MANAGED_BY] == label::QONNECT
+        || !metadata["annotations"][MADE_BY_AGENT].is_null()
+    {
+        return BTreeSet::new();
+    }
+    let namespace = |subject: &Value| {
+        let name = subject["name"].as_str()?;
+        let found = match subject["kind"].as_str()? {
+            "ServiceAccount" => subject["namespace"].as_str().or(metadata["namespace"].as_str()),
+            "Group" => name.strip_prefix("system:serviceaccounts:"),
+            _ => name.strip_prefix("system:serviceaccount:")?.split(':').next(),
+        };
+        found.map(String::from)
+    };
+    items(&binding["subjects"]).filter_map(namespace).collect()
 }
 
 /// Returns the classes of one kind; `None` if they are too many.
@@ -103,6 +133,21 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn only_bindings_of_others_grant_more() {
+        let subjects = json!([
+            {"kind": "ServiceAccount", "name": "qonnect"},
+            {"kind": "ServiceAccount", "name": "deployer", "namespace": "b"},
+            {"kind": "Group", "name": "system:serviceaccounts:c"},
+            {"kind": "User", "name": "system:serviceaccount:d:qonnect"},
+            {"kind": "User", "name": "admin"},
+        ]);
+        let mut binding = json!({"metadata": {"namespace": "a"}, "subjects": subjects});
+        assert_eq!(json!(granted_by(&binding)), json!(["a", "b", "c", "d"]));
+        binding["metadata"]["annotations"] = json!({MADE_BY_AGENT: "true"});
+        assert!(granted_by(&binding).is_empty());
+    }
 
     #[test]
     fn kinds_are_writable_unless_the_role_or_the_configuration_says_otherwise() {

@@ -44,8 +44,7 @@ impl Problem {
         if may_stay {
             return None;
         }
-        // Volumes that people made and rights that they granted by hand are in no report. So what a component does without where it is
-        // Ready refuses no other cluster.
+        // A controller may serve a class that has no object. So what a component does without where it is Ready refuses no other cluster.
         let does_without = |lacks: &dyn Fn(&Offers) -> bool| {
             component.occupied().any(|runs| {
                 self.clusters[runs].offers.as_deref().is_some_and(lacks) && self.is_ready(id, runs)
@@ -60,17 +59,14 @@ impl Problem {
             return Some(Lack::Need(need));
         }
         let application = self.application(id).name.as_str();
+        let may_have_more = offers.trusted.contains(application)
+            || offers.granted.contains(self.application(id).source.namespace());
         for (group, kind) in &component.needs.writes {
-            let is_restricted = |offers: &Offers| {
-                let kinds = offers.groups.as_ref().and_then(|groups| groups.get(group));
-                kinds.is_some_and(|kinds| kinds.restricted.contains(kind))
-                    && !offers.trusted.contains(application)
-            };
             let kinds = offers.groups.as_ref().and_then(|groups| groups.get(group));
             if kinds.is_some_and(|kinds| kinds.forbidden.contains(kind)) {
                 return Some(Lack::Forbidden { kind });
             }
-            if is_restricted(offers) && !does_without(&is_restricted) {
+            if !may_have_more && kinds.is_some_and(|kinds| kinds.restricted.contains(kind)) {
                 return Some(Lack::Restricted { kind, application });
             }
         }

@@ -149,6 +149,16 @@ rules:
   - ""
   resources:
   - resourcequotas
+  - persistentvolumes
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - rbac.authorization.k8s.io
+  resources:
+  - rolebindings
+  - clusterrolebindings
   verbs:
   - get
   - list
