@@ -26,7 +26,7 @@ impl Knowledge {
     /// key is remembered changes nothing.
     pub fn apply(&mut self, index: u64, command: &Command) -> CommandResult {
         self.index = index;
-        self.now = self.now.max(command.now);
+        self.advance_to(command.now);
         self.level = self.level.max(command.level());
         if let Some(answer) = self.keys.answer(&command.key) {
             return answer.clone();

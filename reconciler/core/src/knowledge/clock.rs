@@ -3,19 +3,38 @@
 //! The leader cannot tell whether a clock was ahead before, or its own is behind now. So this has to be safe in both cases.
 //!
 //! *Guarantees:* What is revoked stays revoked. A revocation covers all certificates that leads have signed before it, and none
-//! that they sign after it.
+//! that they sign after it. When a clock that was behind jumps to the right time, no wait counts that jump.
 
 use std::sync::Arc;
 
 use jiff::{SignedDuration, Timestamp};
+use qonnect_schema::SnapshotSpec;
 use qonnect_schema::api::EventSeverity;
+use serde::{Deserialize, Serialize};
 
 use super::{CommandResult, Knowledge};
 
 /// A smaller difference passes by itself. Right clocks differ by less.
 pub(crate) const AHEAD_MAX: SignedDuration = SignedDuration::from_mins(1);
 
+/// How many steps back are remembered. That of a clock which was far ahead is never undone, so the oldest one is dropped.
+const SET_BACKS_MAX: usize = 8;
+
+/// A step back of the time, which is undone if the clock returns.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(super) struct SetBack {
+    from: Timestamp,
+    to: Timestamp,
+}
+
 impl Knowledge {
+    /// Returns the snapshot at the time of a clock, which may have jumped since the last command.
+    pub(crate) fn snapshot_at(&self, clock: Timestamp) -> SnapshotSpec {
+        let mut knowledge = self.clone();
+        knowledge.advance_to(clock);
+        knowledge.snapshot()
+    }
+
     /// Returns whether the time has to be set back to this one.
     pub fn is_ahead_of(&self, clock: Timestamp) -> bool {
         self.now.duration_since(clock) > AHEAD_MAX
@@ -49,36 +68,64 @@ impl Knowledge {
         let from = std::mem::replace(&mut self.now, to);
         self.latest = self.latest.max(Some(just_after(from)));
         self.invitations = Arc::default();
-        let correct = |time: &mut Timestamp| {
+        self.set_backs.push(SetBack { from, to });
+        self.set_backs.drain(..self.set_backs.len().saturating_sub(SET_BACKS_MAX));
+        self.correct_times(|time| {
             let left = time.duration_since(from).max(SignedDuration::ZERO);
             *time = (*time).min(to.checked_add(left).unwrap_or(Timestamp::MAX));
-        };
-        for state in Arc::make_mut(&mut self.clusters).values_mut().map(Arc::make_mut) {
-            correct(&mut state.since);
-            let others = state.back.iter_mut().chain(&mut state.reported);
-            others.chain(state.failing.values_mut()).for_each(correct);
-        }
-        if let Some(brake) = self.brake.as_mut().map(Arc::make_mut) {
-            correct(&mut brake.since);
-            brake.released.iter_mut().for_each(correct);
-        }
-        for placement in Arc::make_mut(&mut self.placements).values_mut().map(Arc::make_mut) {
-            for placed in placement.spec.components.values_mut() {
-                placed.improved.iter_mut().for_each(correct);
-                placed.arrived.iter_mut().for_each(|arrived| correct(&mut arrived.at));
-                placed.moving.iter_mut().for_each(|moving| correct(&mut moving.deadline));
-                placed.gave_up.iter_mut().for_each(|gave_up| correct(&mut gave_up.until));
-            }
-        }
-        for record in Arc::make_mut(&mut self.revisions).iter_mut().map(Arc::make_mut) {
-            correct(&mut record.seen);
-        }
+        });
         let message = format!(
             "the time of the leads was {from:.0}, and the clock of the leader says {to:.0}: check the clocks of all leads; tokens \
              have ended"
         );
         self.tell(EventSeverity::Warning, "ClockSetBack", "fleet".into(), message);
         CommandResult::Done
+    }
+
+    /// Lets the time pass. The step that returns to a time from which it was set back counts for no wait.
+    ///
+    /// If the clock was right to go back, that step is only the pause between two commands.
+    pub(super) fn advance_to(&mut self, clock: Timestamp) {
+        if clock <= self.now {
+            return;
+        }
+        let step = clock.duration_since(std::mem::replace(&mut self.now, clock));
+        let undone = self.set_backs.extract_if(.., |back| back.from.duration_since(clock) <= AHEAD_MAX);
+        let Some(earliest) = undone.map(|back| back.to).min() else { return };
+        self.correct_times(|time| {
+            // Earlier times were neither set back nor read from the wrong clock.
+            if *time >= earliest {
+                *time = time.checked_add(step).unwrap_or(Timestamp::MAX);
+            }
+        });
+    }
+
+    /// Corrects every time at which a wait begins or ends.
+    fn correct_times(&mut self, correct: impl Fn(&mut Timestamp) + Copy) {
+        for state in Arc::make_mut(&mut self.clusters).values_mut().map(Arc::make_mut) {
+            correct(&mut state.since);
+            let others = state.back.iter_mut().chain(&mut state.reported);
+            others.chain(state.failing.values_mut()).for_each(correct);
+        }
+        for details in Arc::make_mut(&mut self.details).values_mut().map(Arc::make_mut) {
+            details.unstarted.values_mut().filter_map(|unstarted| unstarted.since.as_mut()).for_each(correct);
+        }
+        if let Some(brake) = self.brake.as_mut().map(Arc::make_mut) {
+            correct(&mut brake.since);
+            brake.released.iter_mut().for_each(correct);
+        }
+        let published = Arc::make_mut(&mut self.placements).values_mut().map(Arc::make_mut);
+        let intents = Arc::make_mut(&mut self.intents).iter_mut().map(Arc::make_mut);
+        let intended = intents.flat_map(|intent| intent.placements.values_mut().flatten());
+        for placed in published.chain(intended).flat_map(|placement| placement.spec.components.values_mut()) {
+            placed.improved.iter_mut().for_each(correct);
+            placed.arrived.iter_mut().for_each(|arrived| correct(&mut arrived.at));
+            placed.moving.iter_mut().for_each(|moving| correct(&mut moving.deadline));
+            placed.gave_up.iter_mut().for_each(|gave_up| correct(&mut gave_up.until));
+        }
+        for record in Arc::make_mut(&mut self.revisions).iter_mut().map(Arc::make_mut) {
+            correct(&mut record.seen);
+        }
     }
 }
 
@@ -89,7 +136,8 @@ fn just_after(time: Timestamp) -> Timestamp {
 
 #[cfg(test)]
 mod tests {
-    use qonnect_schema::api::Registration;
+    use qonnect_schema::api::{Details, Registration, Report};
+    use qonnect_schema::documents::details::Unstarted;
     use qonnect_schema::documents::placement::{Arrival, Cause, ComponentPlacement, Move, MovePhase};
     use qonnect_schema::{Epoch, Origin, Placement, PlacementSpec};
 
@@ -125,8 +173,8 @@ mod tests {
         Change::Enrol { token: "t".into(), key: "k".into() }
     }
 
-    #[test]
-    fn waits_go_on_from_the_corrected_time() {
+    /// Returns a state in which waits begin at `LATE`.
+    fn waiting() -> Knowledge {
         let mut knowledge = Knowledge::default();
         let registration =
             Registration { incarnation: 1, agent_version: String::new(), kubernetes_version: String::new() };
@@ -140,8 +188,41 @@ mod tests {
         let spec = PlacementSpec { components: [("web".into(), placed)].into(), ..Default::default() };
         let placements = [("shop".into(), Placement::new("shop", spec))].into();
         apply(&mut knowledge, LATE, Change::Deployed { placements, releases: [].into() });
+        let unstarted = [("shop/web".into(), Unstarted { unschedulable: true, ..Default::default() })].into();
+        let details = Details { unstarted, ..Default::default() };
+        let report = Report { incarnation: 1, seq: 1, details, ..Default::default() };
+        apply(&mut knowledge, LATE, Change::report("fog".into(), report));
+        knowledge
+    }
 
+    #[test]
+    fn a_clock_that_was_behind_for_a_moment_ends_no_wait_early() {
+        let mut knowledge = waiting();
         set_back(&mut knowledge);
+        apply(&mut knowledge, EARLY + 7, Change::ReleaseBrake);
+        let planned_on = knowledge.snapshot_at(at(LATE + 7));
+        apply(&mut knowledge, LATE + 7, Change::ReleaseBrake);
+        apply(&mut knowledge, LATE + 100, Change::ReleaseBrake);
+        let before = waiting().snapshot();
+        for after in [planned_on, knowledge.snapshot()] {
+            assert_eq!((&after.clusters, &after.placements), (&before.clusters, &before.placements));
+        }
+    }
+
+    #[test]
+    fn a_clock_that_was_far_ahead_does_not_hide_one_that_is_behind() {
+        let mut knowledge = waiting();
+        apply(&mut knowledge, 10 * LATE, Change::ReleaseBrake);
+        apply(&mut knowledge, LATE, Change::SetClock { to: at(LATE) });
+        set_back(&mut knowledge);
+        assert_eq!(knowledge.snapshot_at(at(LATE)).clusters["fog"].since, at(LATE));
+    }
+
+    #[test]
+    fn waits_go_on_from_the_corrected_time() {
+        let mut knowledge = waiting();
+        set_back(&mut knowledge);
+        assert_eq!(knowledge.details["fog"].unstarted.values().next().unwrap().since, Some(at(EARLY)));
         assert_eq!((knowledge.now, knowledge.clusters["fog"].since), (at(EARLY), at(EARLY)));
         let placed = &knowledge.placements["shop"].spec.components["web"];
         assert_eq!(placed.arrived.unwrap().at, at(EARLY));

@@ -73,6 +73,9 @@ pub struct Knowledge {
     /// Once the clock was set back: a time that no certificate of the leads was issued after, unless `now` is later.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     latest: Option<Timestamp>,
+    /// The steps back from times that `now` has not reached again, the newest last.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    set_backs: Vec<clock::SetBack>,
     /// The epoch of the newest leadership.
     pub epoch: Epoch,
     /// The id of this group of leads, chosen at random by its first leader.

@@ -29,6 +29,7 @@ impl Knowledge {
             level: self.level,
             now: self.now,
             latest: self.latest,
+            set_backs: self.set_backs.clone(),
             epoch: self.epoch,
             group: self.group.clone(),
             succeeds: self.succeeds.clone(),
@@ -74,17 +75,19 @@ impl Knowledge {
             return CommandResult::NotFound;
         }
         let Self { clusters, details, stalled, revoked, .. } = self.clone();
+        let mut kept = backup.kept_by_backup();
+        kept.advance_to(self.now);
+        kept.set_backs.append(&mut self.set_backs);
         *self = Self {
             index: self.index,
             level: self.level.max(backup.level),
-            now: self.now.max(backup.now),
             latest: self.latest.max(backup.latest),
             group: std::mem::take(&mut self.group),
             blocked: self.blocked.take(),
             keys: std::mem::take(&mut self.keys),
             hashes: std::mem::take(&mut self.hashes),
             epoch: self.epoch,
-            ..backup.kept_by_backup()
+            ..kept
         };
         self.epoch.era = self.epoch.era.max(backup.epoch.era);
         Arc::make_mut(&mut self.succeeds).insert(backup.group.clone());

@@ -118,7 +118,7 @@ impl Leadership {
         }
         self.decided_on = knowledge.clone();
         let newest = sources.newest;
-        let (plan, snapshot) = self.planning.plan(&newest.revision, snapshot(knowledge, now));
+        let (plan, snapshot) = self.planning.plan(&newest.revision, knowledge.snapshot_at(now));
         let nothing = BTreeSet::new();
         let draft =
             make_draft(&self.fence, newest, (plan, snapshot), knowledge, &nothing, &mut self.rendered);
@@ -189,7 +189,7 @@ impl Leadership {
         effects: &mut Vec<Effect>,
     ) {
         let without_approval = sources.approved().and_then(|approved| {
-            let snapshot = snapshot(knowledge, now);
+            let snapshot = knowledge.snapshot_at(now);
             let plan = placement::plan(&approved.revision, &snapshot);
             let (withheld, rendered) = (policy.withheld(), &mut self.rendered);
             make_draft(&self.fence, approved, (&plan, &snapshot), knowledge, withheld, rendered)
@@ -250,12 +250,6 @@ struct Unapproved {
     draft: Draft,
     report: Report,
     policy: Policy,
-}
-
-fn snapshot(knowledge: &Knowledge, now: Timestamp) -> SnapshotSpec {
-    let mut snapshot = knowledge.snapshot();
-    snapshot.now = snapshot.now.max(now);
-    snapshot
 }
 
 fn make_draft(

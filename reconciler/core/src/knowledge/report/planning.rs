@@ -36,6 +36,7 @@ impl Knowledge {
             // These are for readers, or only for the state machine.
             level: _,
             latest: _,
+            set_backs: _,
             invitations: _,
             waiting: _,
             delete_claims: _,
