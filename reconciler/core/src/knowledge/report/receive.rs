@@ -2,12 +2,22 @@
 //!
 //! The state machine cannot do this, because older leads apply the same entries and must get the same state.
 
+use std::sync::Arc;
+
 use qonnect_schema::api::{EventSeverity, Report, ReportedEvent};
 use qonnect_schema::documents::details::Details;
+use qonnect_schema::documents::placement::ComponentPlacement;
 use qonnect_schema::features::{Feature, Features};
 use qonnect_schema::layout::is_for_all;
+use qonnect_schema::{ComponentRef, Placement};
 
 use crate::knowledge::{Change, Knowledge};
+
+/// The most addresses of nodes in each list. Agents report three.
+const ADDRESSES_MAX: usize = 8;
+
+/// The largest offers as JSON. The limits of agents keep them far smaller.
+const OFFERS_BYTES_MAX: usize = 512 << 10;
 
 /// What a lead does with a report.
 #[derive(Debug, Clone, PartialEq)]
@@ -36,7 +46,8 @@ impl Knowledge {
                 report.measured = state.measured.clone();
             }
         }
-        self.drop_jobs_of_others(cluster, &mut report.details);
+        limit(&mut report.details);
+        self.drop_components_of_others(cluster, &mut report.details);
         report.events.extend(self.shared_address_event(cluster, &report.details));
         report.events.extend(self.identity_event(cluster, &report.details));
         // Another lead may lack the observations, because it was of version 2 when they entered the log.
@@ -50,20 +61,19 @@ impl Knowledge {
         }
     }
 
-    /// A Job that has succeeded runs nowhere again. So only the clusters of its component are believed.
-    fn drop_jobs_of_others(&self, cluster: &str, details: &mut Details) {
-        for (name, reported) in details.components.iter_mut().filter(|(_, one)| !one.succeeded.is_empty()) {
+    /// Believes only the clusters of a component that it has not started, or that its Job has succeeded and so runs nowhere again.
+    fn drop_components_of_others(&self, cluster: &str, details: &mut Details) {
+        // An agent can apply a commit before the leads know that it is published.
+        let intents: Vec<_> = self.intents.iter().filter(|intent| !intent.placements.is_empty()).collect();
+        let is_here = |name: &ComponentRef| {
             let (application, component) = name.parts();
-            let is_here = self.placements.get(application).is_some_and(|placement| {
-                let all = &placement.spec.components;
-                // The objects that components share have no placement of their own.
-                let placed = all.iter().filter(|(name, _)| *name == component || is_for_all(component));
-                let mut copies = placed.flat_map(|(_, placed)| {
-                    placed.cluster.iter().chain(placed.moving.iter().map(|moving| &moving.from))
-                });
-                copies.any(|copy| copy == cluster)
-            });
-            if !is_here {
+            let published = self.placements.get(application).map(|placement| &**placement);
+            let intended = intents.iter().filter_map(|intent| intent.placements.get(application)?.as_ref());
+            published.into_iter().chain(intended).any(|placement| has_copy(placement, component, cluster))
+        };
+        details.unstarted.retain(|name, _| is_here(name));
+        for (name, reported) in &mut details.components {
+            if !reported.succeeded.is_empty() && !is_here(name) {
                 reported.succeeded.clear();
             }
         }
@@ -99,6 +109,28 @@ impl Knowledge {
             regarding: format!("cluster/{cluster}"),
             message,
         })
+    }
+}
+
+fn has_copy(placement: &Placement, component: &str, cluster: &str) -> bool {
+    let is_here = |placed: &ComponentPlacement| {
+        placed.cluster.as_deref() == Some(cluster)
+            || placed.moving.as_ref().is_some_and(|moving| moving.from == cluster)
+    };
+    let all = &placement.spec.components;
+    // The objects that components share have no placement of their own.
+    if is_for_all(component) { all.values().any(is_here) } else { all.get(component).is_some_and(is_here) }
+}
+
+/// Cuts lists of addresses, and makes offers unknown that are too large.
+fn limit(details: &mut Details) {
+    details.node_addresses.truncate(ADDRESSES_MAX);
+    details.internal_addresses.truncate(ADDRESSES_MAX);
+    if let Some(offers) = &mut details.offers
+        && !serde_json::to_vec(&**offers).is_ok_and(|json| json.len() <= OFFERS_BYTES_MAX)
+    {
+        // `None` would keep the former offers.
+        *offers = Arc::default();
     }
 }
 
@@ -139,11 +171,11 @@ fn keep_unknown(details: &mut Details, known: &Details) {
 #[cfg(test)]
 mod tests {
     use jiff::Timestamp;
+    use qonnect_schema::PlacementSpec;
     use qonnect_schema::api::Registration;
     use qonnect_schema::documents::details::{ComponentDetails, Observed, Unstarted};
-    use qonnect_schema::documents::placement::ComponentPlacement;
+    use qonnect_schema::documents::offers::Offers;
     use qonnect_schema::units::Latency;
-    use qonnect_schema::{Placement, PlacementSpec};
 
     use super::*;
     use crate::knowledge::Command;
@@ -189,6 +221,10 @@ mod tests {
         // Raises the level, so that hashes cover the details.
         apply(&mut knowledge, Change::Revoke { owner: "admin".into() });
         register(&mut knowledge, "a", 1);
+        let placed = ComponentPlacement { cluster: Some("a".into()), ..Default::default() };
+        let spec = PlacementSpec { components: [("db".into(), placed)].into(), ..Default::default() };
+        let placements = [("shop".into(), Placement::new("shop", spec))].into();
+        apply(&mut knowledge, Change::Deployed { placements, releases: [].into() });
         let mut first = report(1, 1, details);
         first.measured.round_trips.insert("b".into(), Latency(5));
         send(&mut knowledge, "a", first);
@@ -248,10 +284,6 @@ mod tests {
     fn only_the_cluster_of_a_job_can_say_that_it_has_succeeded() {
         let mut knowledge = reported(details());
         register(&mut knowledge, "b", 1);
-        let placed = ComponentPlacement { cluster: Some("a".into()), ..Default::default() };
-        let spec = PlacementSpec { components: [("db".into(), placed)].into(), ..Default::default() };
-        let placements = [("shop".into(), Placement::new("shop", spec))].into();
-        apply(&mut knowledge, Change::Deployed { placements, releases: [].into() });
         let job =
             ComponentDetails { succeeded: [("migrate".into(), "1".into())].into(), ..Default::default() };
         let details = Details { components: [("shop/db".into(), job)].into(), ..details() };
@@ -259,6 +291,26 @@ mod tests {
         assert!(knowledge.finished.is_empty());
         send(&mut knowledge, "a", report(1, 2, details));
         assert_eq!(knowledge.finished["shop"]["db/migrate"], "1");
+    }
+
+    #[test]
+    fn what_a_report_has_too_much_does_not_enter_the_log() {
+        let many: Vec<String> = (0..100_000).map(|number| format!("other/{number}")).collect();
+        let names = many.iter().map(String::as_str).chain(["shop/_shared", "shop/db", "shop/web"]);
+        let knowledge = reported(Details {
+            unstarted: names.map(|name| (name.into(), Unstarted::default())).collect(),
+            offers: Some(Arc::new(Offers { granted: many.iter().cloned().collect(), ..Offers::default() })),
+            node_addresses: many.clone(),
+            internal_addresses: many.clone(),
+            ..details()
+        });
+        let kept = &knowledge.details["a"];
+        assert!(kept.unstarted.keys().map(ComponentRef::parts).eq([("shop", "_shared"), ("shop", "db")]));
+        assert_eq!(
+            (kept.node_addresses.len(), kept.internal_addresses.len()),
+            (ADDRESSES_MAX, ADDRESSES_MAX)
+        );
+        assert_eq!(kept.offers, Some(Arc::default()));
     }
 
     #[test]
