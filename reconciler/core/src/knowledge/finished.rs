@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use qonnect_schema::api::Details;
+use qonnect_schema::layout::is_for_all;
 
 use super::Knowledge;
 
@@ -36,7 +37,8 @@ impl Knowledge {
             if known.len() > JOBS_MAX {
                 let components = &placement.spec.components;
                 known.retain(|job, _| {
-                    job.split_once('/').is_some_and(|(name, _)| components.contains_key(name))
+                    job.split_once('/')
+                        .is_some_and(|(name, _)| components.contains_key(name) || is_for_all(name))
                 });
             }
             let prefix = format!("{component}/");
@@ -74,15 +76,18 @@ mod tests {
         let placement = Placement::new("shop", PlacementSpec { components, ..Default::default() });
         let placements = Arc::new(BTreeMap::from([("shop".to_owned(), Arc::new(placement))]));
         let mut knowledge = Knowledge { placements, ..Default::default() };
-        for (component, jobs) in
-            [("shop/db", 0..1), ("shop/web", 0..JOBS_MAX), ("shop/web", JOBS_MAX..2 * JOBS_MAX)]
-        {
+        for (component, jobs) in [
+            ("shop/_shared", 0..1),
+            ("shop/db", 0..1),
+            ("shop/web", 0..JOBS_MAX),
+            ("shop/web", JOBS_MAX..2 * JOBS_MAX),
+        ] {
             let succeeded = jobs.map(|job| (job.to_string(), "run".to_owned())).collect();
             let components =
                 [(component.into(), ComponentDetails { succeeded, ..Default::default() })].into();
             knowledge.remember_finished(&Details { components, ..Default::default() });
         }
         assert!(knowledge.finished["shop"].contains_key("db/0"));
-        assert_eq!(knowledge.finished["shop"].len(), 1 + JOBS_MAX);
+        assert_eq!(knowledge.finished["shop"].len(), 2 + JOBS_MAX);
     }
 }
