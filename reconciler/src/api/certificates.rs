@@ -7,7 +7,7 @@ use axum::http::header::AUTHORIZATION;
 use axum::http::{HeaderMap, StatusCode};
 use axum::{Extension, Json};
 use jiff::{SignedDuration, Timestamp};
-use qonnect_core::knowledge::{Change, CommandResult};
+use qonnect_core::knowledge::{Change, CommandResult, Knowledge};
 use qonnect_schema::api::{
     AgentDefaults, Invitation, Invite, ProxyCertificate, SignedCertificate, SigningRequest,
 };
@@ -70,7 +70,8 @@ pub(super) async fn sign(
     let (authority, _) = enrolment(&shared)?;
     let requested = read_request(&request)?;
     let token = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
-    let owner = match (token, certificate) {
+    // The time of issue comes from the state that was checked, so that every later revocation covers the certificate.
+    let (owner, checked) = match (token, certificate) {
         (Some(token), _) => redeem(&shared, token, &requested.key()).await?,
         (None, Some(Extension(CertificateIdentity { identity: Some(owner), issued }))) => {
             let knowledge = shared.knowledge();
@@ -82,11 +83,11 @@ pub(super) async fn sign(
                 let message = "these leads renew no certificate until they have taken over the deploy branch";
                 return Err(HttpProblem::not_ready(message));
             }
-            owner
+            (owner, knowledge)
         }
         (None, _) => return Err(refused("send a token, or show the certificate that you want to replace")),
     };
-    let requested = requested.issued_at(shared.knowledge().issue_time(&owner.to_string()));
+    let requested = requested.issued_at(checked.issue_time(&owner.to_string()));
     let signed = authority.sign(&owner, requested).await.map_err(fault)?;
     tracing::info!(%owner, by_token = token.is_some(), "a certificate was signed");
     Ok(Json(SignedCertificate { certificate: signed, renew_at: renewal(authority, &owner) }))
@@ -137,8 +138,8 @@ async fn trusted(authority: &Authority) -> Result<String, HttpProblem> {
     tokio::fs::read_to_string(&authority.certificate).await.map_err(|error| fault(error.into()))
 }
 
-/// Returns the owner of a token, which no other key can use from now on.
-async fn redeem(shared: &Shared, token: &str, key: &str) -> Result<Principal, HttpProblem> {
+/// Returns the owner of a token, which no other key can use from now on, and the state in which the token was not revoked.
+async fn redeem(shared: &Shared, token: &str, key: &str) -> Result<(Principal, Arc<Knowledge>), HttpProblem> {
     let token = digest(token);
     // This lead may be behind the others. A wrong token must not add to the log.
     shared.parts.consensus.linearizable().await?;
@@ -152,7 +153,7 @@ async fn redeem(shared: &Shared, token: &str, key: &str) -> Result<Principal, Ht
         )));
     }
     match shared.propose(Change::Enrol { token, key: key.into() }).await? {
-        CommandResult::Done => Ok(owner),
+        CommandResult::Done => Ok((owner, knowledge)),
         CommandResult::Superseded => Err(refused(
             "this token was used already; if it was not you, run `qonnect revoke` for its owner, and make a new token",
         )),
