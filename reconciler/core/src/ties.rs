@@ -73,17 +73,23 @@ impl<'a> Ties<'a> {
     /// Returns the data that stays behind when a component leaves.
     pub(crate) fn own_data(self, source: &ApplicationSource, component: &str) -> Vec<String> {
         let declared = source.component(component).and_then(|component| component.declares_data());
-        let mut data = volumes::data(objects(source, component));
-        let unbound = self.unbound(source.application.name(), component);
-        if !unbound.is_empty() {
-            for claim in volumes::claims(objects(source, component)) {
-                if unbound.iter().any(|name| claim.is(name)) {
-                    data.remove(&claim.to_string());
+        let application = source.application.name();
+        let mut data = BTreeSet::new();
+        for owner in [component, layout::SHARED] {
+            let mut shown = volumes::data(source.objects(owner));
+            if let Some(unbound) = self.unbound(application, component, owner) {
+                for claim in source.claims(owner) {
+                    if unbound.iter().any(|name| claim.is(name)) {
+                        shown.remove(&claim.to_string());
+                    }
                 }
             }
+            data.append(&mut shown);
         }
-        for (_, observed) in self.observed(source.application.name(), component) {
-            let claims = source.claims(component);
+        for (_, observed) in self.observed(application, component) {
+            // A bound claim is always data. It is left out only if it is listed already.
+            let mut claims = source.claims(component);
+            claims.retain(|claim| data.contains(&claim.to_string()));
             data.extend(
                 observed.data.iter().filter(|name| !claims.iter().any(|claim| claim.is(name))).cloned(),
             );
@@ -132,16 +138,11 @@ impl<'a> Ties<'a> {
             .filter_map(move |name| Some((home?, self.report(home?)?.1.observed(application, name)?)))
     }
 
-    /// Returns the claims of a component and the shared ones that were never bound. A silent cluster may have bound them since.
-    fn unbound(self, application: &str, component: &str) -> Vec<&'a String> {
-        let report = self.home(application, component).and_then(|home| self.report(home));
-        let Some((ClusterStatus::Ready, details)) = report else { return Vec::new() };
-        let of = |name: &str| details.unstarted.get(&ComponentRef::new(application, name));
-        [component, layout::SHARED]
-            .into_iter()
-            .filter_map(of)
-            .flat_map(|unstarted| &unstarted.unbound)
-            .collect()
+    /// Returns the claims of `owner` on the cluster of a component, if none was ever bound. A silent cluster may have bound them since.
+    fn unbound(self, application: &str, component: &str, owner: &str) -> Option<&'a BTreeSet<String>> {
+        let (status, details) = self.report(self.home(application, component)?)?;
+        let unstarted = details.unstarted.get(&ComponentRef::new(application, owner))?;
+        (status == ClusterStatus::Ready).then_some(&unstarted.unbound)
     }
 
     /// Returns the cluster of a component; during a move, the one that it is leaving.

@@ -101,6 +101,23 @@ fn a_claim_is_data_unless_its_cluster_says_now_that_it_was_never_bound() {
 }
 
 #[test]
+fn an_unbound_claim_does_not_hide_the_other_claims_of_its_template() {
+    let set = "{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {volumeClaimTemplates: [{metadata: {name: data}}]}}";
+    let bound = "observed: {shop/db: {data: [data-db-0]}}";
+    for (owner, observed, data) in [
+        ("_shared", bound, "data-db-*"),
+        ("_shared", "", "data-db-*"),
+        ("db", bound, "data-db-0"),
+        ("db", "", ""),
+    ] {
+        let details = format!("unstarted: {{shop/{owner}: {{unbound: [data-db-1]}}}}, {observed}");
+        let (revision, snapshot) = world(&scenario(&details, set, "runs: {shop/db: a}"));
+        let plan = placement::plan(&revision, &snapshot);
+        assert_eq!(plan.applications["shop"].components["db"].data.join(", "), data, "{details}");
+    }
+}
+
+#[test]
 fn a_quota_counts_the_components_of_an_application_together() {
     let scenario =
         scenario(&QUOTA.replace("400", "1500"), "", "").replace("[w]}", "[w]}, {name: web, manifests: [w]}");
