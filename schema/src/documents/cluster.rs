@@ -102,7 +102,7 @@ pub struct Growth {
 }
 
 /// The most nodes of one pool that a plan adds. Each costs planning as much as a real one; further ones count once these have come.
-const ADDED_MAX: u32 = 500;
+pub(crate) const ADDED_MAX: u32 = 500;
 
 impl Growth {
     /// Returns the nodes that may come beside those that exist, within the limits of the cluster, each with its pool.

@@ -6,12 +6,20 @@ use super::findings::{Findings, Origin};
 use super::sources::Sources;
 use super::words::{did_you_mean, quoted};
 use super::{document, kinds, tenant_documents};
+use crate::documents::cluster::{ADDED_MAX, Growth};
 use crate::documents::fleet::{Connectivity, KubernetesVersions};
 use crate::documents::maintenance::Maintenance;
 use crate::documents::signals::Egress;
 use crate::json_schema::Kind;
 use crate::pointer::escape;
 use crate::{Cluster, Fleet, FleetSpec, Signals, Tenant, layout};
+
+/// The most nodes that all pools of a cluster add to a plan. Each of them holds a copy of its pool, so that is limited, too.
+const ALL_ADDED_MAX: u32 = 2000;
+/// The most labels, taints and extended resources of a pool, together.
+const POOL_ENTRIES_MAX: usize = 64;
+/// The largest pool, as JSON.
+const POOL_BYTES_MAX: usize = 8192;
 
 /// The fleet, as the repository declares it.
 #[derive(Debug, Default)]
@@ -251,6 +259,32 @@ fn check_cluster(cluster: &Cluster, declared: &Declared, origin: Origin<'_>, fin
         if !nodes.insert(&node.name) {
             let message = format!("another node has the name {}, too", quoted(&node.name));
             findings.error(origin, "duplicate-name", format!("/spec/nodes/{index}/name"), message);
+        }
+    }
+    if let Some(growth) = &spec.growth {
+        check_growth(growth, origin, findings);
+    }
+}
+
+fn check_growth(growth: &Growth, origin: Origin<'_>, findings: &mut Findings) {
+    const AT: &str = "/spec/growth/nodes";
+    let added: u32 = growth.nodes.iter().map(|pool| pool.count.min(ADDED_MAX)).sum();
+    if added > ALL_ADDED_MAX {
+        let message = format!("the pools add {added} nodes to a plan, and the limit is {ALL_ADDED_MAX}");
+        findings
+            .error(origin, "out-of-range", AT, message)
+            .help(format!("lower `count`, or join similar pools: each adds at most {ADDED_MAX} nodes"));
+    }
+    for (index, pool) in growth.nodes.iter().enumerate() {
+        let entries = pool.labels.len() + pool.taints.len() + pool.extended.len();
+        let bytes = serde_json::to_string(pool).map_or(0, |text| text.len());
+        if entries > POOL_ENTRIES_MAX || bytes > POOL_BYTES_MAX {
+            let message = format!(
+                "has {entries} labels, taints and extended resources in {bytes} bytes, and the limits are {POOL_ENTRIES_MAX} and {POOL_BYTES_MAX}"
+            );
+            findings
+                .error(origin, "out-of-range", format!("{AT}/{index}"), message)
+                .help("keep only those that tell the pool from others, or that pods ask for");
         }
     }
 }

@@ -311,3 +311,18 @@ fn messages_explain_errors_and_how_to_solve_them() {
         assert!(said, "`{message}` ({help}) in {:#?}", checked.findings);
     }
 }
+
+#[test]
+fn the_pools_of_a_cluster_are_limited() {
+    let errors = |pools: usize, labels: usize, value: &str| {
+        let labels: Vec<String> = (0..labels).map(|number| format!("l{number}: {value}")).collect();
+        let pool =
+            format!("{{name: p, count: 10000, cpu: 1, memory: 1Gi, labels: {{{}}}}}", labels.join(", "));
+        let growth = format!("  region: de\n  growth: {{nodes: [{}]}}", vec![pool; pools].join(", "));
+        let tree = Repository::good().replace("clusters/north.yaml", "  region: de", &growth).0;
+        let checked = Checker::default().check(&tree, "c0ffee", jiff::Timestamp::UNIX_EPOCH);
+        checked.findings.iter().filter(|found| found.severity == Severity::Error).count()
+    };
+    assert_eq!(errors(4, 64, "x"), 0);
+    assert_eq!([errors(5, 1, "x"), errors(1, 65, "x"), errors(1, 1, &"x".repeat(9000))], [1, 1, 1]);
+}
