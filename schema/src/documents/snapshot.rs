@@ -135,9 +135,13 @@ impl ClusterState {
         &'a self,
         spec: &'a ClusterSpec,
     ) -> impl Iterator<Item = (&'a ComponentRef, Timestamp)> {
-        self.unstarted().filter_map(move |(name, unstarted)| {
-            Some((name, spec.growth.as_ref()?.wait_ends(unstarted.since?)))
-        })
+        self.unstarted().filter_map(move |(name, _)| Some((name, self.node_wait_ends(spec, name)?)))
+    }
+
+    /// Returns the end of the wait, if a component waits for the cluster to add a node.
+    pub fn node_wait_ends(&self, spec: &ClusterSpec, component: &ComponentRef) -> Option<Timestamp> {
+        let growth = spec.growth.as_ref().filter(|_| self.status == ClusterStatus::Ready)?;
+        Some(growth.wait_ends(self.details.unstarted.get(component)?.since?))
     }
 
     /// Returns the generation of the newest release that the agent has accepted, even if it is not applied yet.

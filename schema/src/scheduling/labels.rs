@@ -7,8 +7,8 @@ use serde_json::Value;
 
 use crate::documents::snapshot::Node;
 
-pub(super) const HOSTNAME: &str = "kubernetes.io/hostname";
-pub(super) const OS: &str = "kubernetes.io/os";
+pub const HOSTNAME: &str = "kubernetes.io/hostname";
+pub const OS: &str = "kubernetes.io/os";
 
 /// The names that some labels had before. Kubernetes keeps them equal to the present ones.
 pub const FORMER_LABELS: [(&str, &str); 5] = [

@@ -17,7 +17,7 @@ mod requests;
 mod rules;
 mod taints;
 
-pub use labels::{FORMER_LABELS, Labels};
+pub use labels::{FORMER_LABELS, HOSTNAME, Labels, OS};
 pub use pods::{Kind, PodRule, neighbours, selects_pods};
 pub use requests::{amounts, quantity, requests};
 pub use rules::NodeRules;

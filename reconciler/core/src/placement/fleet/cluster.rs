@@ -3,7 +3,7 @@
 //! A rate comes from the first of these that has it: a valid signal, the node itself (its label, or its entry in the
 //! `Cluster` document until an agent has reported), the defaults of the cluster, the defaults of the fleet.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use jiff::Timestamp;
@@ -19,6 +19,11 @@ use super::raw::Raw;
 use super::requests::PodCount;
 use super::resources::{Amounts, ExtendedResources, RESOURCES, sum_and_largest};
 use super::signals::{ClusterSignals, CurrentSignals, PowerModel};
+
+/// The most labels that added nodes take from existing ones. Each added node holds a copy.
+const COMMON_LABELS_MAX: usize = 100;
+/// The longest key and value of a label that Kubernetes accepts, together.
+const LABEL_BYTES_MAX: usize = 317 + 63;
 
 #[derive(Debug, Clone)]
 pub(crate) struct PlannedCluster {
@@ -112,10 +117,27 @@ fn seen_nodes(cluster: &Cluster, state: Option<&ClusterState>) -> Vec<SeenNode> 
     }
     if let Some(growth) = &spec.growth {
         let existing: Vec<Node> = all.iter().map(|seen| seen.node.clone()).collect();
-        let added = growth.added(&existing, &spec.limits).into_iter();
-        all.extend(added.map(|(node, pool)| SeenNode { is_added: true, ..seen(node, &pool.taints, false) }));
+        let common = common_labels(&existing);
+        for (mut node, pool) in growth.added(&existing, &spec.limits) {
+            for (key, value) in &common {
+                node.labels.entry((*key).to_owned()).or_insert_with(|| (*value).to_owned());
+            }
+            node.labels.insert(scheduling::HOSTNAME.into(), node.name.clone());
+            all.push(SeenNode { is_added: true, ..seen(node, &pool.taints, true) });
+        }
     }
     all
+}
+
+/// Returns the labels that an added node has unless its pool says otherwise: those that all existing nodes share, and Linux as its system.
+fn common_labels(nodes: &[Node]) -> BTreeMap<&str, &str> {
+    let mut common = BTreeMap::from([(scheduling::OS, "linux")]);
+    let shared = nodes.iter().take(1).flat_map(|first| &first.labels).filter(|(key, value)| {
+        key.len() + value.len() <= LABEL_BYTES_MAX
+            && nodes.iter().all(|node| node.labels.get(*key) == Some(*value))
+    });
+    common.extend(shared.take(COMMON_LABELS_MAX).map(|(key, value)| (key.as_str(), value.as_str())));
+    common
 }
 
 impl PlannedCluster {

@@ -105,6 +105,8 @@ impl KnownRules {
 pub(crate) struct NodeSets {
     /// The number of open nodes, which come first.
     pub(crate) open: usize,
+    /// The number of open nodes that exist. They come before those that the cluster may add.
+    pub(crate) existing: usize,
     /// The number of nodes on which running pods without rules may stay. These come first, too.
     pub(crate) kept: usize,
     /// The nodes for pods with rules.
@@ -114,8 +116,10 @@ pub(crate) struct NodeSets {
 /// The nodes of one cluster for pods with the same rules.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct NodeSet {
-    /// The nodes that take new pods, in the order of packing.
+    /// The nodes that take new pods, in the order of packing: those that exist come first.
     pub(crate) takes: Vec<u32>,
+    /// The number of these that exist.
+    pub(crate) existing: usize,
     /// The nodes on which running pods may stay.
     keeps: Vec<u32>,
     between: Vec<Domains>,
@@ -127,7 +131,7 @@ struct Domains {
     kind: Kind,
     /// For each node of the cluster, its domain; `None` if it lacks the label.
     of: Vec<Option<u32>>,
-    /// For [`Kind::Spread`]: the domains that count.
+    /// For [`Kind::Spread`]: the domains that count even without a pod. A node is only added for a pod.
     counted: Vec<u32>,
 }
 
@@ -145,7 +149,9 @@ impl NodeSets {
     pub(crate) fn new(nodes: &mut [PlannedNode], rules: &KnownRules) -> Self {
         nodes.sort_by_key(|node| node.seen.closed());
         let up_to = |closed: u8| nodes.partition_point(|node| node.seen.closed() <= closed);
-        let mut sets = Self { open: up_to(0), kept: up_to(1), by_rules: IdVec::default() };
+        let open = up_to(0);
+        let existing = nodes[..open].partition_point(|node| !node.seen.is_added);
+        let mut sets = Self { open, existing, kept: up_to(1), by_rules: IdVec::default() };
         sets.extend(nodes, rules);
         sets
     }
@@ -153,7 +159,7 @@ impl NodeSets {
     /// Returns the sets of a cluster on which all nodes are open, and no component has rules.
     #[cfg(test)]
     pub(crate) fn open(nodes: usize) -> Self {
-        Self { open: nodes, kept: nodes, by_rules: IdVec::default() }
+        Self { open: nodes, existing: nodes, kept: nodes, by_rules: IdVec::default() }
     }
 
     /// Adds the sets for rules that are new since the last call.
@@ -172,9 +178,9 @@ impl NodeSets {
         &self.by_rules[rules]
     }
 
-    /// Returns the number of nodes that take pods with these rules.
+    /// Returns the number of existing nodes that take pods with these rules.
     pub(crate) fn count(&self, rules: RulesId) -> usize {
-        if rules == NO_RULES { self.open } else { self.of(rules).takes.len() }
+        if rules == NO_RULES { self.existing } else { self.of(rules).existing }
     }
 
     /// Returns whether any node that a running pod may stay on would hold it, if the pod were alone there.
@@ -192,11 +198,10 @@ impl NodeSet {
             (0..).zip(nodes).filter(|(_, node)| meets(&node.seen)).map(|(at, _)| at).collect()
         };
         let between = rules.between.iter().map(|rule| Domains::new(nodes, rules, rule));
-        Self {
-            takes: that(&|seen| seen.check(rules).is_ok()),
-            keeps: that(&|seen| rules.stay(&seen.taints)),
-            between: between.collect(),
-        }
+        let mut takes = that(&|seen| !seen.is_added && seen.check(rules).is_ok());
+        let existing = takes.len();
+        takes.extend(that(&|seen| seen.is_added && seen.check(rules).is_ok()));
+        Self { takes, existing, keeps: that(&|seen| rules.stay(&seen.taints)), between: between.collect() }
     }
 
     /// Returns whether any of the nodes would hold a pod, if the pod were alone there.
@@ -262,9 +267,11 @@ impl NodeSet {
         }
         let mut pods: Vec<BTreeMap<u32, u32>> = vec![BTreeMap::new(); self.between.len()];
         for placed in 0..count {
+            let fewest: Vec<u32> =
+                self.between.iter().zip(&pods).map(|(domains, pods)| domains.fewest(pods)).collect();
             let allowed = |at: &&u32| {
-                let mut rules = self.between.iter().zip(&pods);
-                rules.all(|(domains, pods)| domains.allows(**at, pods, beside))
+                let mut rules = self.between.iter().zip(&pods).zip(&fewest);
+                rules.all(|((domains, pods), fewest)| domains.allows(**at, pods, *fewest, beside))
             };
             let Some(at) = self.takes.iter().filter(allowed).find(|at| holds(&free[**at as usize], pod))
             else {
@@ -281,7 +288,7 @@ impl NodeSet {
 
 impl Domains {
     fn new(nodes: &[PlannedNode], rules: &NodeRules, PodRule { topology, kind }: &PodRule) -> Self {
-        let mut values: Vec<&str> = Vec::new();
+        let mut values: BTreeMap<&str, u32> = BTreeMap::new();
         let mut of = Vec::with_capacity(nodes.len());
         for PlannedNode { seen, .. } in nodes {
             let labels = seen.labels();
@@ -289,17 +296,15 @@ impl Domains {
             let most = if *kind == Kind::Together { "" } else { seen.node.name.as_str() };
             let name = || labels.may_have(topology).then_some(most);
             of.push(labels.get(topology).or_else(name).map(|value| {
-                let known = values.iter().position(|known| *known == value);
-                known.unwrap_or_else(|| {
-                    values.push(value);
-                    values.len() - 1
-                }) as u32
+                let next = values.len() as u32;
+                *values.entry(value).or_insert(next)
             }));
         }
         let mut counted = Vec::new();
         if let Kind::Spread { ignores_taints, ignores_selector, .. } = kind {
             let counts = |seen: &SeenNode| {
-                (*ignores_selector || rules.select(&seen.labels()))
+                !seen.is_added
+                    && (*ignores_selector || rules.select(&seen.labels()))
                     && (*ignores_taints || seen.check(rules).is_ok())
             };
             let nodes = nodes.iter().zip(&of).filter(|(node, _)| counts(&node.seen));
@@ -310,8 +315,15 @@ impl Domains {
         Self { kind: *kind, of, counted }
     }
 
-    /// Returns whether the rule allows another pod on a node. `pods` has the number of pods in each domain.
-    fn allows(&self, node: u32, pods: &BTreeMap<u32, u32>, beside: Option<u32>) -> bool {
+    /// Returns the number of pods from which the skew is measured. `pods` has the number of pods in each domain that has any.
+    fn fewest(&self, pods: &BTreeMap<u32, u32>) -> u32 {
+        let Kind::Spread { domains, .. } = self.kind else { return 0 };
+        let has_empty = self.counted.iter().any(|domain| !pods.contains_key(domain));
+        if has_empty || pods.len() < domains as usize { 0 } else { pods.values().copied().min().unwrap_or(0) }
+    }
+
+    /// Returns whether the rule allows another pod on a node.
+    fn allows(&self, node: u32, pods: &BTreeMap<u32, u32>, fewest: u32, beside: Option<u32>) -> bool {
         let domain = self.of[node as usize];
         let there = |domain: u32| pods.get(&domain).copied().unwrap_or(0);
         match self.kind {
@@ -320,13 +332,9 @@ impl Domains {
             Kind::Together => {
                 domain.is_some() && beside.is_none_or(|beside| self.of[beside as usize] == domain)
             }
-            Kind::Spread { skew, domains, .. } => domain.is_some_and(|domain| {
-                let fewest = match self.counted.len() < domains as usize {
-                    true => 0,
-                    false => self.counted.iter().map(|domain| there(*domain)).min().unwrap_or(0),
-                };
-                there(domain) + 1 - fewest.min(there(domain)) <= skew
-            }),
+            Kind::Spread { skew, .. } => {
+                domain.is_some_and(|domain| there(domain) + 1 - fewest.min(there(domain)) <= skew)
+            }
         }
     }
 }

@@ -101,20 +101,24 @@ pub(crate) fn first_misfit<'p>(
 /// Places the pods of one set.
 pub(crate) fn place_set(free: &mut [Amounts], nodes: &NodeSets, pod_set: &PodSet) -> Placed {
     let PodSet { pod, count, rules, left: left_max, .. } = pod_set;
-    match (*count, *rules == NO_RULES) {
-        (None, true) => Placed { well: place_on_each(&mut free[..nodes.open], pod), left: 0 },
+    // The size of a pool is what its DaemonSets leave. So they need room on an added node only if no other node takes them.
+    let count = count.or_else(|| (nodes.count(*rules) == 0).then_some(1));
+    let left_max = if pod_set.count.is_some() { *left_max } else { 0 };
+    match (count, *rules == NO_RULES) {
+        (None, true) => Placed { well: place_on_each(&mut free[..nodes.existing], pod), left: 0 },
         (None, false) => {
-            let on = nodes.of(*rules).takes.iter();
+            let set = nodes.of(*rules);
+            let on = set.takes[..set.existing].iter();
             let well = on.filter(|at| take::<RESOURCES>(&mut free[**at as usize], pod)).count() as u32;
             Placed { well, left: 0 }
         }
         (Some(count), true) => {
             let (open, closed) = free[..nodes.kept].split_at_mut(nodes.open);
             let well = place(open, pod, count);
-            let left = if *left_max > 0 { place(closed, pod, (count - well).min(*left_max)) } else { 0 };
+            let left = if left_max > 0 { place(closed, pod, (count - well).min(left_max)) } else { 0 };
             Placed { well, left }
         }
-        (Some(count), false) => nodes.of(*rules).place(free, pod, count, *left_max),
+        (Some(count), false) => nodes.of(*rules).place(free, pod, count, left_max),
     }
 }
 

@@ -72,8 +72,7 @@ pub(crate) fn has_failed(
     now: Timestamp,
 ) -> bool {
     state.failing.get(component).is_some_and(|since| patience_ends(*since, moves) <= now)
-        || cluster
-            .is_some_and(|spec| state.awaiting_nodes(spec).any(|(name, end)| name == component && end <= now))
+        || cluster.and_then(|spec| state.node_wait_ends(spec, component)).is_some_and(|end| end <= now)
 }
 
 /// Returns the time at which a component that is Stalled since `since` is moved to another cluster.

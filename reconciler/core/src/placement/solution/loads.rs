@@ -226,8 +226,8 @@ impl Loads {
             return false;
         }
         let nodes = &problem.clusters[cluster].sets;
-        let open = nodes.open as u64;
-        let wanted = |i: usize| info.total[i].saturating_add(info.per_node[i].saturating_mul(open));
+        let existing = nodes.existing as u64;
+        let wanted = |i: usize| info.total[i].saturating_add(info.per_node[i].saturating_mul(existing));
         if (0..RESOURCES).any(|i| wanted(i) > self.slack[cluster][i]) {
             return false;
         }

@@ -268,7 +268,7 @@ impl Pool {
 
 /// Returns what a component requests on a cluster, including the pods of its DaemonSets on each node.
 fn asks(problem: &Problem, component: ComponentId, cluster: ClusterId) -> Sums {
-    let (info, nodes) = (&problem.components[component], problem.clusters[cluster].sets.open);
+    let (info, nodes) = (&problem.components[component], problem.clusters[cluster].sets.existing);
     let of = |amounts: &Amounts, i: usize| i128::from(amounts[i]);
     std::array::from_fn(|i| of(&info.total, i) + of(&info.per_node, i) * nodes as i128)
 }
