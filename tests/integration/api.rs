@@ -20,6 +20,7 @@ use reqwest::Method;
 
 mod certificates;
 mod description;
+mod refusals;
 mod reports;
 mod updates;
 

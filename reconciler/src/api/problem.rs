@@ -19,6 +19,10 @@ pub(super) const BODY_BYTES_MAX: usize = 8 << 20;
 /// The longest body of a registration, a heartbeat or a signing request. Thousands of them may be read at once.
 pub(super) const SHORT_BODY_BYTES_MAX: usize = 16 << 10;
 
+/// The most entries of a JSON body, as [`entries`] counts them. A report with that many takes a lead to about 400 MiB. One of
+/// 5,000 nodes with all their labels and 5,000 components has about 450,000.
+const BODY_ENTRIES_MAX: usize = 500_000;
+
 /// How long a request body may take. The longest one takes about as long on a line of 1 Mbit/s.
 const BODY_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -103,8 +107,66 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
             };
             HttpProblem::new(rejection.status(), reason, rejection.body_text())
         })?;
+        if entries(&bytes) > BODY_ENTRIES_MAX {
+            let message = format!(
+                "the request has more than {BODY_ENTRIES_MAX} entries; if it is a report, the cluster needs fewer nodes or components"
+            );
+            return Err(HttpProblem::new(StatusCode::PAYLOAD_TOO_LARGE, "TooLarge", message));
+        }
         let body = serde_json::from_slice(&bytes);
         body.map(Self)
             .map_err(|error| HttpProblem::new(StatusCode::BAD_REQUEST, "BadBody", error.to_string()))
+    }
+}
+
+/// Counts the values of a JSON text without parsing it. Each takes far more memory than text, and a list or object as much as four.
+fn entries(json: &[u8]) -> usize {
+    let (mut count, mut in_string, mut bytes) = (0, false, json.iter());
+    while let Some(byte) = bytes.next() {
+        match (*byte, in_string) {
+            (b'"', _) => in_string = !in_string,
+            (b'\\', true) => {
+                bytes.next();
+            }
+            (b',', false) => count += 1,
+            (b'[' | b'{', false) => count += 4,
+            _ => {}
+        }
+    }
+    count
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    #[test]
+    fn strings_neither_count_as_entries_nor_hide_them() {
+        for text in ["", ",[{", "\"", "\\", "\\\",["] {
+            assert_eq!(entries(json!([text, 1, {}]).to_string().as_bytes()), 10, "{text}");
+        }
+    }
+
+    #[test]
+    fn the_report_of_the_largest_cluster_is_within_the_limit() {
+        let each = |count: usize, value: Value| -> Value {
+            (0..count).map(|at| (at.to_string(), value.clone())).collect()
+        };
+        let resources = json!({"cpu": "4", "memory": "8Gi", "storage": "80Gi", "pods": 110});
+        let node = json!({
+            "name": "a", "allocatable": resources, "foreign": resources, "ready": true, "unschedulable": false,
+            "labels": each(32, json!("a")),
+        });
+        let component =
+            json!({"application": "a", "component": "a", "generation": 1, "health": "Ready", "objects": 1});
+        let report = json!({
+            "nodes": vec![node; 5_000],
+            "components": vec![component; 5_000],
+            "measured": {"usage": each(5_000, json!({"cpu": "1", "memory": "1Gi", "watts": 1}))},
+            "details": {"nodes": each(5_000, json!({})), "observed": each(5_000, json!({"data": ["a"]}))},
+        });
+        assert!(entries(report.to_string().as_bytes()) <= BODY_ENTRIES_MAX);
     }
 }
