@@ -16,9 +16,11 @@ use qonnect_core::knowledge::Knowledge;
 use qonnect_schema::api::{PerHour, Sample};
 use qonnect_schema::documents::placement::ComponentPlacement;
 use qonnect_schema::documents::snapshot::Brake;
+use qonnect_schema::revision::Revision;
 
 use super::problem::HttpProblem;
 use super::shared::Shared;
+use super::views;
 
 const OPENMETRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
@@ -28,7 +30,13 @@ pub(super) async fn serve(State(shared): State<Arc<Shared>>) -> Result<Response,
     let files = tokio::task::spawn_blocking(move || expiry.of_files()).await.unwrap_or_default();
     let clients = shared.expiry.clients.certificate_ends();
     let failures = shared.parts.publish_failures.load(Ordering::Relaxed);
-    let text = text(&shared.knowledge(), leads, failures, files.into_iter().chain(clients));
+    let text = text(
+        &shared.knowledge(),
+        shared.revision().as_deref(),
+        leads,
+        failures,
+        files.into_iter().chain(clients),
+    );
     Ok(([(CONTENT_TYPE, OPENMETRICS)], text).into_response())
 }
 
@@ -37,6 +45,7 @@ type Labels = Vec<(&'static str, String)>;
 /// Renders the metrics from the Knowledge Base at each request. So all leads report the same numbers for the fleet.
 fn text(
     knowledge: &Knowledge,
+    revision: Option<&Revision>,
     leads: bool,
     publish_failures: u32,
     certificates: impl Iterator<Item = (String, Timestamp)>,
@@ -61,7 +70,7 @@ fn text(
 
     let statuses = knowledge.clusters.values().map(|state| format!("{:?}", state.status).to_lowercase());
     family(&mut registry, "clusters", "Clusters by status", "status", statuses);
-    let components = knowledge.clusters.values().flat_map(|state| &state.components);
+    let components = views::statuses(knowledge, revision).into_values();
     let healths = components.map(|status| format!("{:?}", status.health).to_lowercase());
     family(&mut registry, "components", "Components that clusters report, by health", "health", healths);
     let placed: Vec<_> = knowledge.placements.values().flat_map(|p| p.spec.components.values()).collect();

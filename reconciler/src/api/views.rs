@@ -19,6 +19,10 @@ use qonnect_schema::{ClusterSpec, layout};
 
 pub(super) fn clusters(knowledge: &Knowledge, revision: Option<&Revision>) -> Vec<ClusterView> {
     let waiting = waiting(knowledge, revision);
+    let mut ready: BTreeMap<&str, u32> = BTreeMap::new();
+    for ((cluster, ..), status) in statuses(knowledge, revision) {
+        *ready.entry(cluster).or_default() += u32::from(status.health == Health::Ready);
+    }
     let unknown = ClusterState::default();
     let under_way = revision.map(|revision| CurrentMaintenance::at(knowledge.now, &revision.fleet));
     let view = |name: &str| {
@@ -42,7 +46,7 @@ pub(super) fn clusters(knowledge: &Knowledge, revision: Option<&Revision>) -> Ve
             },
             components: count(state.components.iter()),
             components_ready: match state.stale() {
-                None => count(state.components.iter().filter(|status| status.health == Health::Ready)),
+                None => ready.get(name).copied().unwrap_or(0),
                 Some(_) => 0,
             },
             wanted: knowledge.releases.get(name).cloned(),
@@ -222,7 +226,8 @@ pub(super) fn events(knowledge: &Knowledge, _: Option<&Revision>) -> Vec<Event> 
 /// The status of each component, by cluster, application and component.
 type Statuses<'a> = BTreeMap<(&'a str, &'a str, &'a str), Cow<'a, ComponentStatus>>;
 
-fn statuses<'a>(knowledge: &'a Knowledge, revision: Option<&Revision>) -> Statuses<'a> {
+/// Returns the statuses that readers get: as reported, but a caller whose route is broken is Stalled.
+pub(super) fn statuses<'a>(knowledge: &'a Knowledge, revision: Option<&Revision>) -> Statuses<'a> {
     let mut statuses = Statuses::new();
     for (cluster, state) in &*knowledge.clusters {
         for status in &state.components {
@@ -307,6 +312,7 @@ mod tests {
     use jiff::Timestamp;
     use qonnect_schema::documents::placement::PlacementSpec;
     use qonnect_schema::documents::snapshot::ClusterStatus;
+    use qonnect_schema::routes::ROUTE_BROKEN;
     use qonnect_schema::{Application, ApplicationSpec, Placement};
     use serde_json::json;
 
@@ -366,6 +372,27 @@ mod tests {
             assert_eq!(placement.stale, stale, "{status:?}");
             assert_eq!(placement.status.as_ref().unwrap().health, Health::Ready, "the last report is kept");
         }
+    }
+
+    #[test]
+    fn a_caller_whose_route_is_broken_is_not_counted_as_ready_on_its_cluster() {
+        let mut revision = revision();
+        let components = json!([
+            {"name": "web", "manifests": ["web.yaml"], "dependsOn": [{"component": "db"}]},
+            {"name": "db", "manifests": ["db.yaml"], "expose": ["db"]},
+        ]);
+        let shop = Arc::make_mut(revision.applications.get_mut("shop").unwrap());
+        shop.application.spec.components = serde_json::from_value(components).unwrap();
+        let mut knowledge = knowledge(ClusterStatus::Ready);
+        let placement = Arc::make_mut(Arc::make_mut(&mut knowledge.placements).get_mut("shop").unwrap());
+        let elsewhere = ComponentPlacement { cluster: Some("edge".into()), ..Default::default() };
+        placement.spec.components.insert("db".into(), elsewhere);
+        let fog = Arc::make_mut(Arc::make_mut(&mut knowledge.clusters).get_mut("fog").unwrap());
+        let (component, reason) = (layout::SERVICES.into(), ROUTE_BROKEN.into());
+        let routes = ComponentStatus { component, reason, ..fog.components[0].clone() };
+        fog.components.push(routes);
+        let cluster = &clusters(&knowledge, Some(&revision))[0];
+        assert_eq!((cluster.components_ready, cluster.components), (1, 2));
     }
 
     #[test]
