@@ -167,8 +167,14 @@ enum Class {
 }
 
 /// The groups of the objects that the agent writes itself, to lead calls to other clusters.
-const ROUTES: [&str; 4] =
-    ["discovery.k8s.io", "networking.istio.io", "gateway.networking.k8s.io", "multicluster.x-k8s.io"];
+const ROUTES: [&str; 6] = [
+    "discovery.k8s.io",
+    "networking.istio.io",
+    "gateway.networking.k8s.io",
+    "multicluster.x-k8s.io",
+    "networking.fleet.azure.com",
+    "net.gke.io",
+];
 
 impl<'a> Request<'a> {
     fn of(event: &'a Value) -> Self {

@@ -18,6 +18,8 @@ use qonnect_tests::wait::wait_for;
 use qonnect_tests::{folder, programs};
 use serde_json::{Value, json};
 
+mod join;
+
 const PATIENCE: Duration = Duration::from_secs(60);
 /// Agents and the lead renew their certificates at half of this time.
 const VALIDITY: &str = "20s";
@@ -356,27 +358,28 @@ fn authority_elsewhere() -> (String, String) {
     (text(), text())
 }
 
+/// Configures a lead as that page says.
+fn sign_elsewhere(folder: &Path, config: &mut Value) {
+    let (program, example) = authority_elsewhere();
+    // The key is where only the program looks for it.
+    let elsewhere = folder.with_file_name("elsewhere");
+    std::fs::create_dir(&elsewhere).unwrap();
+    std::fs::copy(folder.join("ca.pem"), elsewhere.join("ca.pem")).unwrap();
+    std::fs::rename(folder.join("ca.key"), elsewhere.join("ca.key")).unwrap();
+    let text = program.replace("/etc/authority", elsewhere.to_str().unwrap());
+    std::fs::write(folder.join("sign"), text).unwrap();
+    std::fs::set_permissions(folder.join("sign"), Permissions::from_mode(0o755)).unwrap();
+    let example: Value =
+        qonnect_schema::yaml::from_str(&example.replace("/etc/qonnect", folder.to_str().unwrap())).unwrap();
+    config["authority"] = example["authority"].clone();
+    config["authority"]["agentImage"] = "agent:1".into();
+    config["tls"] = example["tls"].clone();
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_program_signs_for_leads_that_do_not_have_the_key_of_the_authority() {
     let plane = ControlPlane::start_api("authority").await;
-    let (program, example) = authority_elsewhere();
-    let fleet = Fleet::start_with(|folder, config| {
-        // The key is where only the program looks for it.
-        let elsewhere = folder.with_file_name("elsewhere");
-        std::fs::create_dir(&elsewhere).unwrap();
-        std::fs::copy(folder.join("ca.pem"), elsewhere.join("ca.pem")).unwrap();
-        std::fs::rename(folder.join("ca.key"), elsewhere.join("ca.key")).unwrap();
-        let text = program.replace("/etc/authority", elsewhere.to_str().unwrap());
-        std::fs::write(folder.join("sign"), text).unwrap();
-        std::fs::set_permissions(folder.join("sign"), Permissions::from_mode(0o755)).unwrap();
-        let example: Value =
-            qonnect_schema::yaml::from_str(&example.replace("/etc/qonnect", folder.to_str().unwrap()))
-                .unwrap();
-        config["authority"] = example["authority"].clone();
-        config["authority"]["agentImage"] = "agent:1".into();
-        config["tls"] = example["tls"].clone();
-    })
-    .await;
+    let fleet = Fleet::start_with(sign_elsewhere).await;
     fleet.log_in().await;
     let added = fleet.succeeds("ann", &["cluster", "add", "home", "--tier", "edge", "--push"]);
     let mut join = command(&added, "join");

@@ -1,6 +1,8 @@
 //! A Kubernetes API server accepts the manifests in `kind-clusters/`, and its script installs them.
 
+use std::ffi::OsStr;
 use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
 use std::process::Command;
 
 use kube::api::{DynamicObject, PatchParams};
@@ -10,24 +12,68 @@ use qonnect_tests::folder::{self, repository};
 use qonnect_tests::installed::apply;
 use qonnect_tests::process::run_command;
 
-#[test]
-fn the_script_restarts_the_lead_and_the_agents_so_that_new_images_run() {
+/// Writes a shell script that stands in for a program.
+pub(crate) fn fake(tools: &Path, name: &str, script: &str) {
+    std::fs::write(tools.join(name), format!("#!/bin/sh\n{script}\n")).unwrap();
+    std::fs::set_permissions(tools.join(name), std::fs::Permissions::from_mode(0o755)).unwrap();
+}
+
+/// Returns a command that finds the programs in `tools` first.
+pub(crate) fn with_tools(program: impl AsRef<OsStr>, tools: &Path) -> Command {
+    let mut command = Command::new(program);
+    command.env("PATH", format!("{}:{}", tools.display(), std::env::var("PATH").unwrap()));
+    command.stdin(std::process::Stdio::null());
+    command
+}
+
+/// Runs `create.sh`, and returns the arguments with which it has called a tool, one call in a line.
+fn calls_of_the_script(tool: &str) -> String {
     let tools = folder::fresh("kind-script");
-    // Each tool notes its arguments, and reads its input so that pipes do not break.
+    let note = r#"echo "$*" >>"$0.calls""#;
+    // Each tool reads its input, so that pipes do not break.
     for name in ["docker", "kind", "kubectl"] {
-        std::fs::write(tools.join(name), "#!/bin/sh\necho \"$*\" >>\"$0.calls\"\ncat >/dev/null\n").unwrap();
-        std::fs::set_permissions(tools.join(name), std::fs::Permissions::from_mode(0o755)).unwrap();
+        fake(&tools, name, &format!("{note}\ncat >/dev/null"));
     }
-    let mut create = Command::new(repository().join("kind-clusters/create.sh"));
-    create.env("PATH", format!("{}:{}", tools.display(), std::env::var("PATH").unwrap()));
+    fake(&tools, "openssl", &[note, "PATH=${PATH#*:}", r#"exec openssl "$@""#].join("\n"));
+    let mut create = with_tools(repository().join("kind-clusters/create.sh"), &tools);
     create.env("REPOSITORY", "https://git.example.org/fleet.git").env("GIT_TOKEN_FILE", "/dev/null");
     create.env("QONNECT_KIND_STATE", tools.join("state")).env("ONLY", "cloud-performance");
-    create.stdin(std::process::Stdio::null());
     run_command(create);
-    let calls = std::fs::read_to_string(tools.join("kubectl.calls")).unwrap();
+    std::fs::read_to_string(tools.join(format!("{tool}.calls"))).unwrap()
+}
+
+#[test]
+fn the_script_restarts_the_lead_and_the_agents_so_that_new_images_run() {
+    let calls = calls_of_the_script("kubectl");
     for workload in ["statefulset/lead", "deployment/agent"] {
         assert!(calls.contains(&format!("rollout restart {workload}")), "{calls}");
     }
+}
+
+/// OpenSSL does so by default, and LibreSSL only on request.
+#[test]
+fn the_script_asks_for_keys_that_name_their_curve() {
+    let calls = calls_of_the_script("openssl");
+    let keys = calls.lines().filter(|call| call.contains("-newkey"));
+    let named: Vec<bool> = keys.map(|call| call.contains("ec_param_enc:named_curve")).collect();
+    assert_eq!(named, [true, true], "{calls}");
+}
+
+#[test]
+fn an_absolute_link_in_a_package_brings_no_file_of_this_machine_into_an_image() {
+    let tools = folder::fresh("image-files");
+    fake(&tools, "apt-get", "");
+    fake(
+        &tools,
+        "dpkg-deb",
+        r#"[ "$1" != --extract ] || { mkdir -p "$3" && ln -s "$0" "$3/libgcc_s.so.1"; }"#,
+    );
+    let mut files = with_tools(repository().join("kind-clusters/images/files.sh"), &tools);
+    let output = files.arg(tools.join("root")).arg("amd64").output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&output.stderr).contains("no package contains libgcc_s.so.1"),
+        "{output:?}"
+    );
 }
 
 #[tokio::test]

@@ -15,7 +15,10 @@ const MAPS: &str = "/namespaces/shop/configmaps/";
 async fn invalid_responses_are_retried() {
     let mut world = World::start(ControlPlane::start_api("agent-answers").await).await;
     let api = world.through_api_proxy().await;
+    // Longer pages of large pods would fill the memory of the agent.
+    api.refuse("GET", "/pods?&limit=100", 500, 1);
     world.start_agent();
+    world.until("a list of pods in pages of 100", async || api.refusals_left() == 0).await;
     let generation = world.publish(&wanted(&[("web", vec![config_map("web", "1"), config_map("db", "1")])]));
     world.applied(generation).await;
     refused_applies_are_retried(&mut world, &api).await;

@@ -2,6 +2,7 @@
 
 mod accounts;
 mod answers;
+mod exports;
 mod facts;
 mod faults;
 mod floor;
