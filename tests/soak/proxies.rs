@@ -7,23 +7,67 @@ use qonnect_tests::bookinfo::{APPLICATION, Bookinfo, PATIENCE, Seen, Visitors};
 use qonnect_tests::image::Image;
 use qonnect_tests::real_cluster::RealCluster;
 use qonnect_tests::wait::wait_for;
+use serde_json::json;
 
 const PAGES_PER_SECOND: u32 = 50;
 
 /// How long pages may fail after the first answer of a new copy.
 const SETTLED: Duration = Duration::from_secs(10);
 
-/// Tries to call `reviews` from outside of the application, at the node port to which the proxies of its callers connect.
-async fn it_is_closed_to_others(bookinfo: &Bookinfo) {
-    let fog = bookinfo.cluster("fog");
-    let path = "jsonpath={.spec.ports[0].nodePort}";
+/// Returns where the proxies of the callers of `reviews` connect to.
+fn node_port(bookinfo: &Bookinfo) -> String {
+    let (fog, path) = (bookinfo.cluster("fog"), "jsonpath={.spec.ports[0].nodePort}");
     let port = fog.kubectl(&["-n", "bookinfo", "get", "service", "reviews-qonnect", "-o", path]);
+    format!("{}:{port}", fog.address())
+}
+
+/// Tries to call `reviews` from outside of the application.
+async fn it_is_closed_to_others(bookinfo: &Bookinfo) {
     for scheme in ["http", "https"] {
         let client = reqwest::Client::builder().no_proxy().tls_danger_accept_invalid_certs(true).build();
-        let url = format!("{scheme}://{}:{port}/reviews/0", fog.address());
+        let url = format!("{scheme}://{}/reviews/0", node_port(bookinfo));
         let answer = client.expect("it has no certificate").get(url).send().await;
         assert!(answer.is_err(), "{answer:?}");
     }
+}
+
+/// Returns the certificate and the key with which `cloud` calls `reviews`, as one PEM.
+fn keys_of_cloud(bookinfo: &Bookinfo) -> String {
+    let both =
+        r#"go-template={{index .data "tls.crt" | base64decode}}{{index .data "tls.key" | base64decode}}"#;
+    bookinfo.cluster("cloud").kubectl(&["-n", "bookinfo", "get", "secret", "reviews-qonnect-out", "-o", both])
+}
+
+/// Calls `reviews` at its node port, as its callers on other clusters do.
+async fn call_reviews(bookinfo: &Bookinfo, keys: &str) -> Result<(), String> {
+    let identity = reqwest::Identity::from_pem(keys.as_bytes()).expect("the agent has written both");
+    let client =
+        reqwest::Client::builder().no_proxy().tls_danger_accept_invalid_certs(true).identity(identity);
+    let client = client.timeout(Duration::from_secs(10)).build().expect("the key fits");
+    let answer = client.get(format!("https://{}/health", node_port(bookinfo))).send().await;
+    answer.map(drop).map_err(|error| format!("{error:?}"))
+}
+
+async fn a_revocation_shuts_out_the_older_keys_of_a_cluster(bookinfo: &Bookinfo) {
+    let stolen = keys_of_cloud(bookinfo);
+    call_reviews(bookinfo, &stolen).await.expect("the keys work before");
+    let revoke = reqwest::Client::new().post(format!("{}/v1alpha1/revocations", bookinfo.world.url()));
+    revoke
+        .json(&json!({"owner": "cluster/cloud"}))
+        .send()
+        .await
+        .and_then(reqwest::Response::error_for_status)
+        .expect("the lead revokes");
+    // These leads ask agents for no certificate, so the agent gets new keys like one that has joined again.
+    wait_for("that only the new keys work", PATIENCE, async || {
+        call_reviews(bookinfo, &keys_of_cloud(bookinfo)).await?;
+        call_reviews(bookinfo, &stolen).await.err().map(drop).ok_or_else(|| "the old keys work".into())
+    })
+    .await;
+    for cluster in &bookinfo.clusters {
+        cluster.kubectl(&["-n", "bookinfo", "rollout", "status", "deployment", "--timeout=180s"]);
+    }
+    assert!(call_reviews(bookinfo, &stolen).await.is_err());
 }
 
 /// Lets nobody connect to the cluster of `ratings` any more. From now on `cloud` passes on the calls.
@@ -59,6 +103,8 @@ async fn no_encrypted_page_fails_while_components_move() {
     let install = |cluster: &RealCluster| cluster.import(&envoy);
     let mut bookinfo =
         Bookinfo::start("proxies", program, ("connectivity: tls, proxies: {}, ", &install)).await;
+    drop(bookinfo.visit(&bookinfo.page(), PAGES_PER_SECOND).await);
+    a_revocation_shuts_out_the_older_keys_of_a_cluster(&bookinfo).await;
     let visitors = bookinfo.visit(&bookinfo.page(), PAGES_PER_SECOND).await;
     visitors.load(100).await;
     it_is_closed_to_others(&bookinfo).await;
