@@ -18,6 +18,7 @@ pub(crate) struct Metrics {
     pub(crate) deleted: Counter,
     pub(crate) fetched: Counter,
     pub(crate) not_fetched: Counter,
+    pub(crate) standby: Gauge,
     generation: Gauge,
     stalled: Gauge,
     components: Family<Labels, Gauge>,
@@ -59,6 +60,7 @@ impl Metrics {
             registry.register(name, help, counter.clone());
         }
         for (name, help, gauge) in [
+            ("standby", "Whether this agent waits for the Lease", &self.standby),
             ("release_generation", "The newest release that is applied without an error", &self.generation),
             (
                 "stalled",

@@ -78,8 +78,11 @@ async fn act(
     mut permit: Permit,
 ) -> anyhow::Result<()> {
     let mark = disk.mark().context("the mark of the last release")?;
+    metrics.standby.set(1);
+    let incarnation = permit.incarnation().await;
+    metrics.standby.set(0);
     let registration = Registration {
-        incarnation: permit.incarnation().await,
+        incarnation,
         agent_version: env!("CARGO_PKG_VERSION").into(),
         kubernetes_version: String::new(),
     };

@@ -3,11 +3,11 @@ groups:
   - name: qonnect-agent
     rules:
       - alert: QonnectAgentDown
-        expr: absent(qonnect_agent_stalled{AGENT})
+        expr: absent(qonnect_agent_stalled{AGENT} unless qonnect_agent_standby{AGENT} == 1)
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: The agent of CLUSTER does not answer.
+          summary: No agent acts for CLUSTER.
           description: >-
             Components keep running there, but the leads will soon take the cluster for lost and move them. Look at the pod of the agent in
             qonnect-system, and at its log.

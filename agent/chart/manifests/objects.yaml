@@ -528,8 +528,8 @@ metadata:
     app.kubernetes.io/part-of: qonnect
 spec:
   replicas: 2
-  # The agents before may take no part in the election, or hold the volume.
-  strategy: {type: Recreate}
+  # The old agents end first, because they may know no election. Recreate would wait for ever for one whose node has died.
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 100%}}
   selector:
     matchLabels:
       app.kubernetes.io/name: qonnect-agent

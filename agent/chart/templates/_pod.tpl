@@ -11,9 +11,11 @@ securityContext:
 {{- /* A rule that is only preferred leaves no pod Pending. */}}
 {{- $agents := dict "matchLabels" (include "qonnect-agent.selector" . | fromYaml) }}
 {{- $apart := dict "weight" 100 "podAffinityTerm" (dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $agents) }}
-{{- $affinity := dict "podAntiAffinity" (dict "preferredDuringSchedulingIgnoredDuringExecution" (list $apart)) }}
+{{- $affinity := .Values.affinity | default dict | deepCopy }}
+{{- $preferred := "preferredDuringSchedulingIgnoredDuringExecution" }}
+{{- $all := append (dig "podAntiAffinity" $preferred list $affinity) $apart }}
 affinity:
-  {{- mergeOverwrite $affinity (.Values.affinity | default dict | deepCopy) | toYaml | nindent 2 }}
+  {{- mergeOverwrite $affinity (dict "podAntiAffinity" (dict $preferred $all)) | toYaml | nindent 2 }}
 {{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
 {{- with index $.Values $field }}
 {{ dict $field . | toYaml }}

@@ -34,8 +34,13 @@ spec:
   {{- else }}
   replicas: 2
   {{- end }}
-  # The agents before may take no part in the election, or hold the volume.
+  {{- if include "qonnect-agent.hasVolume" . }}
+  # Two agents would wait for the same volume.
   strategy: {type: Recreate}
+  {{- else }}
+  # The old agents end first, because they may know no election. Recreate would wait for ever for one whose node has died.
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 100%}}
+  {{- end }}
   selector:
     matchLabels:
       {{- include "qonnect-agent.selector" . | nindent 6 }}

@@ -126,7 +126,7 @@ impl Election {
         self.term = Some(Term { incarnation, until: asked.saturating_add(WRITES_FOR) });
     }
 
-    /// Records that the Lease could not be read or written for now.
+    /// Records that the Lease could not be read or written. A refusal proves nothing more: an API server that starts refuses everybody.
     ///
     /// An agent that acted before its restart resumes its heartbeats, because the workloads of a cluster run on without the API server.
     pub fn failed(&mut self, now: Duration) {
@@ -134,13 +134,6 @@ impl Election {
             rival.expires = rival.expires.max(now.saturating_add(GRACE));
         } else if let (None, Some(former)) = (self.term, self.former) {
             self.term = Some(Term { incarnation: former.saturating_add(1), until: Duration::ZERO });
-        }
-    }
-
-    /// Records that the cluster has no Leases, or none for this agent. The agent then acts alone, unless it knows of another one.
-    pub fn refused(&mut self, date: u64) {
-        if self.term.is_some() || self.rival.is_none() {
-            self.term = Some(Term::endless(self.term.map_or(date, |term| term.incarnation)));
         }
     }
 }
@@ -233,14 +226,5 @@ mod tests {
             let term = incarnation.map(|incarnation| Term { incarnation, until: Duration::ZERO });
             assert_eq!(election.term(), term);
         }
-    }
-
-    #[test]
-    fn without_the_right_to_leases_an_agent_acts_alone_unless_it_knows_of_another() {
-        let (mut first, mut standby) = (Election::new("a".into(), None), standby());
-        first.refused(DATE);
-        first.refused(2 * DATE);
-        standby.refused(DATE);
-        assert_eq!((first.term(), standby.term()), (Some(Term::endless(DATE)), None));
     }
 }

@@ -34,7 +34,7 @@ pub enum When {
 }
 
 const COORDINATION: &str = "coordination.k8s.io";
-const NO_ELECTION: &str = "each agent acts as if it were alone";
+const NO_ELECTION: &str = "no agent acts";
 const READ: &[&str] = &["get", "list", "watch"];
 
 const fn always(

@@ -11,33 +11,16 @@ use qonnect_agent_core::election::{DURATION, LEASE, Record};
 use qonnect_agent_core::inventory::NAMESPACE;
 
 use super::client::Cluster;
-use super::failure::{FORBIDDEN, NOT_FOUND, failure};
+use super::failure::{ObjectFailure, failure};
 
 /// The annotation with the incarnation of the last holder.
 const INCARNATION: &str = "qonnect.io/incarnation";
 
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum LeaseError {
-    /// The agent has no right to the Lease, or the cluster has no place for it.
-    #[error("{0}")]
-    Refused(String),
-    #[error("{0}")]
-    Failed(String),
-}
-
-impl From<kube::Error> for LeaseError {
-    fn from(error: kube::Error) -> Self {
-        let failure = failure(error);
-        match failure.reason == FORBIDDEN || failure.reason == NOT_FOUND {
-            true => Self::Refused(failure.message),
-            false => Self::Failed(failure.message),
-        }
-    }
-}
-
 impl Cluster {
-    pub(crate) async fn read_lease(&self) -> Result<Option<Record>, LeaseError> {
-        let Some(Lease { metadata, spec }) = self.leases().get_opt(LEASE).await? else { return Ok(None) };
+    pub(crate) async fn read_lease(&self) -> Result<Option<Record>, ObjectFailure> {
+        let Some(Lease { metadata, spec }) = self.leases().get_opt(LEASE).await.map_err(failure)? else {
+            return Ok(None);
+        };
         let annotations = metadata.annotations.unwrap_or_default();
         Ok(Some(Record {
             holder: spec.and_then(|spec| spec.holder_identity).filter(|holder| !holder.is_empty()),
@@ -47,7 +30,7 @@ impl Cluster {
     }
 
     /// Replaces the Lease if it still has the version of `record`. An empty version creates it.
-    pub(crate) async fn write_lease(&self, record: Record) -> Result<(), LeaseError> {
+    pub(crate) async fn write_lease(&self, record: Record) -> Result<(), ObjectFailure> {
         let exists = !record.version.is_empty();
         let lease = Lease {
             metadata: ObjectMeta {
@@ -66,8 +49,8 @@ impl Cluster {
         };
         let (leases, params) = (self.leases(), PostParams::default());
         match exists {
-            true => leases.replace(LEASE, &params, &lease).await?,
-            false => leases.create(&params, &lease).await?,
+            true => leases.replace(LEASE, &params, &lease).await.map_err(failure)?,
+            false => leases.create(&params, &lease).await.map_err(failure)?,
         };
         Ok(())
     }

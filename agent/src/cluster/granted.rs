@@ -20,6 +20,7 @@ use super::accounts::{Accounts, Grant, parts};
 use super::client::{Cluster, within};
 use super::error::Error;
 use super::failure::{ObjectFailure, failure, lasting};
+use super::rights::Right;
 use crate::config::Config;
 
 /// Gives an account its role in a namespace.
@@ -50,8 +51,16 @@ impl Cluster {
         let roles: Api<ClusterRole> = Api::all(self.client.clone());
         match roles.get_metadata_opt(ApplicationAccounts::ROLE).await {
             Ok(found) => Ok(found.is_some()),
-            // An agent that may not read the role may not give it to an account either.
-            Err(kube::Error::Api(status)) if status.code == 403 => Ok(false),
+            // An agent that may not read the role may not give it to an account either. But an API server that is starting refuses
+            // everybody, and then also the question for a right.
+            Err(kube::Error::Api(status)) if status.code == 403 => {
+                let read = Right::new("rbac.authorization.k8s.io", "clusterroles", None, &["get"]);
+                let refused = self.refused(&read.named(Some(ApplicationAccounts::ROLE))).await;
+                match refused.map_err(Error::Api)?.is_empty() {
+                    true => Err(Error::Api(status.message)),
+                    false => Ok(false),
+                }
+            }
             Err(error) => Err(error.into()),
         }
     }

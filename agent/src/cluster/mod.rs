@@ -25,7 +25,6 @@ mod watch;
 
 pub(crate) use apply::Outcome;
 pub(crate) use client::Cluster;
-pub(crate) use election::LeaseError;
 pub(crate) use error::Error;
 pub(crate) use failure::ObjectFailure;
 pub(crate) use rights::{DryRun, ManagedKind, Right};

@@ -11,7 +11,7 @@ use tokio::sync::{OnceCell, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 use tracing::{debug, info, warn};
 
-use crate::cluster::{Cluster, LeaseError, ObjectFailure};
+use crate::cluster::{Cluster, ObjectFailure};
 use crate::config::Config;
 use crate::disk::{self, Disk};
 use crate::lease::now;
@@ -33,7 +33,6 @@ enum Status {
     Holds,
     StandsBy { holder: String, is_alive: bool },
     Replaced,
-    Refused,
     Failed,
 }
 
@@ -57,15 +56,11 @@ impl Candidate {
         loop {
             let next = Instant::now() + EVERY;
             let result = timeout(ROUND_TIMEOUT, self.round(name, &mut election)).await;
-            let late = || LeaseError::Failed("the API server does not answer in time".into());
+            let late = || "the API server does not answer in time".to_owned();
             let (status, why) = match result.unwrap_or_else(|_| Err(late())) {
                 Ok(Status::Replaced) => return,
                 Ok(status) => (status, String::new()),
-                Err(LeaseError::Refused(why)) => {
-                    election.refused(date());
-                    (Status::Refused, why)
-                }
-                Err(LeaseError::Failed(why)) => {
+                Err(why) => {
                     election.failed(now());
                     (Status::Failed, why)
                 }
@@ -76,6 +71,7 @@ impl Candidate {
             match (election.term(), &status) {
                 (Some(term), _) => self.act(term, probes),
                 (None, Status::StandsBy { is_alive: true, .. }) => probes.ready(),
+                (None, Status::Failed) => probes.waits_for(format!("the Lease: {why}")),
                 (None, _) => probes.waits_for("the Lease, or for its holder to renew it".into()),
             }
             last = Some(status);
@@ -83,16 +79,17 @@ impl Candidate {
         }
     }
 
-    async fn round(&self, name: &str, election: &mut Election) -> Result<Status, LeaseError> {
+    async fn round(&self, name: &str, election: &mut Election) -> Result<Status, String> {
         let cluster = self.cluster.get_or_try_init(|| Cluster::connect(&self.config)).await;
-        let cluster = cluster.map_err(|error| LeaseError::Failed(error.to_string()))?;
-        let record = cluster.read_lease().await?;
+        let cluster = cluster.map_err(|error| error.to_string())?;
+        let record = cluster.read_lease().await.map_err(|failure| failure.message)?;
         let asked = now();
         let step = election.read(record.as_ref(), asked, date());
         let Record { holder, version, .. } = record.unwrap_or_default();
         match step {
             Step::Write(incarnation) => {
-                cluster.write_lease(Record { holder: Some(name.into()), incarnation, version }).await?;
+                let record = Record { holder: Some(name.into()), incarnation, version };
+                cluster.write_lease(record).await.map_err(|failure| failure.message)?;
                 election.written(incarnation, asked);
                 Ok(Status::Holds)
             }
@@ -138,7 +135,6 @@ fn log(status: &Status, why: &str) {
             info!(holder, "this agent stands by; the log of the holder says what happens in the cluster")
         }
         Status::StandsBy { holder, is_alive: false } => info!(holder, "another agent has the Lease"),
-        Status::Refused => warn!(why, "no Lease can be used, so only one agent may run in this cluster"),
         Status::Failed => warn!(why, "the Lease cannot be read or written, will retry"),
         Status::Replaced => {}
     }

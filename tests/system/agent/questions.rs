@@ -74,6 +74,7 @@ async fn an_agent_reports_missing_permissions_and_planned_changes() {
         &[
             "qonnect_agent_release_generation 1",
             "qonnect_agent_stalled 0",
+            "qonnect_agent_standby 0",
             "qonnect_agent_components{health=\"ready\"} 1",
             "qonnect_agent_objects_deleted_total 0",
         ],

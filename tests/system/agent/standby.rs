@@ -109,6 +109,22 @@ async fn an_agent_that_restarts_while_the_api_server_is_away_sends_heartbeats_an
     assert!(agent.ended().is_none(), "{}", agent.tail());
 }
 
+/// An API server that is starting refuses everybody for a moment.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_agent_that_is_refused_for_a_moment_neither_acts_alone_nor_gives_up_the_accounts() {
+    let mut world = World::start(ControlPlane::start_api("agent-standby-refused").await).await;
+    let api = world.through_api_proxy().await;
+    api.refuse("GET", "/leases/", 403, 2);
+    api.refuse("GET", "/clusterroles/", 403, 1);
+    let generation = world.publish(&wanted(&[("web", vec![config_map("web", "1")])]));
+    let agent = start(&world, "only", "only");
+
+    registers_after(&world, &agent, 0).await;
+    assert_eq!(holder(&world).await.as_deref(), Some("only"));
+    world.applied(generation).await;
+    assert_eq!(api.refusals_left(), 0);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_pod_knows_the_release_without_git_and_leads_but_takes_no_older_one() {
     let mut world = World::start(ControlPlane::start_api("agent-stored").await).await;

@@ -152,6 +152,9 @@ dead_node() {
     nothing_has_moved
     say "home was never Lost, and nothing has moved"
     change_note taken-over
+    kubectl -n qonnect-system rollout restart deployment/qonnect-agent >/dev/null
+    promise 'new agents start beside the dead node' kubectl -n qonnect-system rollout status deployment/qonnect-agent --timeout=5s
+    change_note restarted
     kubectl delete node doomed-worker >/dev/null
 }
 
