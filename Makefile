@@ -10,7 +10,7 @@ PORTABLE  := planning properties simulation integration tidy cli
 INSTALLED := system e2e
 CLASSES   ?= $(PORTABLE)
 # The oldest and the newest supported version of Kubernetes. `make test-all` uses the one in tests/control-plane/go.mod.
-OLDEST  := 1.34.4
+OLDEST  := 1.30.14
 NEWEST  := 1.37.2
 TESTED   = $(shell sed -n 's/^\tk8s.io\/kubernetes v//p' tests/control-plane/go.mod)
 export CARGO_TERM_COLOR ?= always
@@ -169,7 +169,7 @@ gen: ## Generate the JSON Schemas from the types
 	$(CARGO) run -q -p qonnect --bin qonnect -- schema --write schema/json
 
 schemas: ## Generate the kinds and fields of Kubernetes that `qonnect validate` knows, from its Go modules
-	tests/control-plane/schemas.py $(OLDEST) 1.35.12 $(TESTED) $(NEWEST) > target/table.txt
+	tests/control-plane/schemas.py 1.34.4 1.35.12 $(TESTED) $(NEWEST) > target/table.txt
 	mv target/table.txt schema/src/kubernetes/table.txt
 
 bench: ## Measure speed and memory, to target/bench/figures.jsonl; ONLY=pattern selects figures
