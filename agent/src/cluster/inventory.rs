@@ -91,7 +91,12 @@ impl Cluster {
             metadata: ObjectMeta { name: Some(NAMESPACE.into()), ..ObjectMeta::default() },
             ..Namespace::default()
         };
-        match Api::all(self.client.clone()).create(&PostParams::default(), &namespace).await {
+        let namespaces: Api<Namespace> = Api::all(self.client.clone());
+        // The admission policy would refuse the request before the API server finds that the namespace exists.
+        if matches!(namespaces.get_metadata_opt(NAMESPACE).await, Ok(Some(_))) {
+            return Ok(());
+        }
+        match namespaces.create(&PostParams::default(), &namespace).await {
             Err(kube::Error::Api(status)) if status.is_already_exists() => Ok(()),
             answer => answer.map(drop),
         }
