@@ -56,6 +56,7 @@ fn the_next_cluster_is_tried_if_no_node_comes_in_time() {
         scenario(GROWTH, "3", &details, "runs: {shop/farm: a}")
     };
     assert!(is_on_a(&waits("11:55")) && !is_on_a(&waits("11:50")));
+    assert!(decide(&waits("11:50")).contains("a: Failed: it has been Stalled here, or without a node"));
     let (revision, snapshot) = world(&waits("11:55"));
     assert_eq!(next_deadline(&snapshot, &revision), "2026-06-01T12:05:00Z".parse().ok());
 }

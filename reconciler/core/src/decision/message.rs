@@ -183,7 +183,7 @@ fn why(cause: Option<Cause>) -> &'static str {
     match cause {
         Some(Cause::Asked) => "the application was changed",
         Some(Cause::Improved) => "the new cluster is better",
-        Some(Cause::Failed) => "it was Stalled for too long",
+        Some(Cause::Failed) => "it was Stalled, or without a node, for too long",
         Some(Cause::FailedOver) => "its cluster is lost",
         Some(Cause::Forced) => "it must leave its cluster",
         Some(Cause::New | Cause::RolledBack) | None => "the plan wants it there",

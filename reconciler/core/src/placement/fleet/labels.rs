@@ -9,13 +9,15 @@ use qonnect_schema::documents::application::{ClusterSelector, LabelOperator, Lab
 const TIER: &str = "qonnect.io/tier";
 const REGION: &str = "qonnect.io/region";
 pub(crate) const CLUSTER: &str = "qonnect.io/cluster";
+/// The name of the cluster once more, for the requirement that keeps a component off the cluster on which it fails.
+pub(crate) const FAILS_ON: &str = "qonnect.io/fails-on";
 
 /// Returns the value of a label of a cluster.
 pub(crate) fn label<'a>(cluster: &'a Cluster, key: &str) -> Option<&'a str> {
     match key {
         TIER => Some(&cluster.spec.tier),
         REGION => cluster.spec.region.as_deref(),
-        CLUSTER => Some(cluster.name()),
+        CLUSTER | FAILS_ON => Some(cluster.name()),
         _ => cluster.metadata.labels.get(key).map(String::as_str),
     }
 }

@@ -13,7 +13,7 @@ use super::Problem;
 use super::bond::Kind;
 use super::offers::Lack;
 use crate::placement::fleet::cluster::PlannedCluster;
-use crate::placement::fleet::labels::{self, Unmet};
+use crate::placement::fleet::labels::{self, FAILS_ON, Requirement, Unmet};
 use crate::placement::ids::{ClusterId, ComponentId};
 use crate::ties::Caution;
 
@@ -58,6 +58,8 @@ pub(crate) enum Refused<'a> {
     },
     /// The component did not become Ready on the cluster, and is not tried there again until this time.
     GaveUp(Timestamp),
+    /// The component has been Stalled on the cluster, or without a node, for too long.
+    Fails,
 }
 
 /// The requirements of a component for its cluster, from the documents.
@@ -99,7 +101,10 @@ impl<'a> Requirements<'a> {
             return Some(Refused::Tier { is: &spec.tier, wanted: &component.tiers });
         }
         if let Some(unmet) = labels::unmet(&component.cluster_selector, &cluster.document) {
-            return Some(Refused::Selector(unmet));
+            return Some(match unmet.requirement {
+                Requirement::Expression(one) if one.key == FAILS_ON => Refused::Fails,
+                _ => Refused::Selector(unmet),
+            });
         }
         let binds = |taint: &&Taint| !runs || taint.effect == TaintEffect::NoExecute;
         let tolerated = |taint: &&Taint| scheduling::tolerates(&component.tolerations, taint);
@@ -219,6 +224,9 @@ impl Refused<'_> {
             }
             Self::GaveUp(until) => {
                 (Filter::Failed, format!("it was not Ready here in time: tried again after {until}"))
+            }
+            Self::Fails => {
+                (Filter::Failed, "it has been Stalled here, or without a node, for too long".into())
             }
             Self::Pinned { home, status } => {
                 (Filter::Lease, format!("runs on {home}, which is {status:?}: it stays there for now"))

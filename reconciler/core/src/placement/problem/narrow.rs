@@ -11,7 +11,7 @@ use qonnect_schema::revision::ApplicationSource;
 use qonnect_schema::{ClusterSpec, ComponentRef, SnapshotSpec};
 
 use super::Problem;
-use crate::placement::fleet::labels::CLUSTER;
+use crate::placement::fleet::labels::{CLUSTER, FAILS_ON};
 use crate::ties::Ties;
 
 /// Adds the restrictions of each component to its cluster selector. Returns the same `Arc` if there are none.
@@ -58,7 +58,8 @@ fn requirements(
     let fails_for_too_long = state.is_some_and(|state| has_failed(state, cluster, &key, moves, snapshot.now));
     let may_try_another = moving.is_none() && *tries < moves.tries;
     if fails_for_too_long && may_try_another && !Ties::Snapshot(snapshot).has_data(source, component) {
-        requirements.push(requirement(LabelOperator::NotIn, home));
+        requirements
+            .push(LabelRequirement { key: FAILS_ON.into(), ..requirement(LabelOperator::NotIn, home) });
     }
     requirements
 }

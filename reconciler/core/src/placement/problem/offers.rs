@@ -150,8 +150,9 @@ impl Lack<'_> {
             Self::Restricted { kind, application } => (
                 Filter::Kind,
                 format!(
-                    "has no kind {kind} that {application} may write: the owner of the cluster can trust it, by `qonnect upgrade \
-                     --image IMAGE --trust {application}` or `applications.trusted` of the agent's chart"
+                    "has no kind {kind} that {application} may write: add a rule for it to the ClusterRole `qonnect-application`, \
+                     or, if the application manages the cluster, trust it by `qonnect upgrade --image IMAGE --trust {application}` \
+                     or `applications.trusted` of the agent's chart"
                 ),
             ),
             Self::Forbidden { kind } => {
