@@ -111,6 +111,7 @@ async fn lead(data: &std::path::Path, url: &str) -> (Lead, Client) {
 async fn a_push_is_validated_and_its_placement_is_committed() {
     let mut scene = Scene::new().await;
     scene.heard("SpecBranchMissing").await;
+    assert!(scene.client.ready().await, "a Service would hide the event");
     scene.checkout.copy("example-repo");
     let commit = scene.checkout.push("Bookinfo");
     scene.heard("SpecBranchFound").await;

@@ -10,6 +10,7 @@ use axum::http::header::{CONTENT_ENCODING, CONTENT_TYPE, VARY};
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::{IntoResponse, Response};
 use futures::{StreamExt as _, stream};
+use qonnect_core::lead::lacks_spec_branch;
 use qonnect_schema::Snapshot;
 use qonnect_schema::api::Item;
 use schemars::JsonSchema;
@@ -135,7 +136,8 @@ pub(super) async fn healthz() -> &'static str {
 /// Reports ready if this lead can serve agents: it reaches the leader and has read the spec branch. The leader has to have opened its
 /// epoch.
 ///
-/// A lead that waits for a restore is ready, too, although it has no revision: a Service would not pass the restore on otherwise.
+/// A lead that waits for a restore or for the spec branch is ready, too, although it has no revision: behind a Service nobody could
+/// reach it otherwise.
 pub(super) async fn readyz(State(shared): State<Arc<Shared>>) -> Result<&'static str, HttpProblem> {
     shared.check_leader()?;
     if shared.parts.consensus.is_wrong() {
@@ -153,5 +155,10 @@ pub(super) async fn readyz(State(shared): State<Arc<Shared>>) -> Result<&'static
             "waits for `qonnect restore` or `qonnect raft recover`; the event BranchOfOthers says more\n",
         );
     }
-    shared.require_revision().map(|_| "ok\n")
+    match shared.require_revision() {
+        Err(_) if lacks_spec_branch(&shared.knowledge()) => {
+            Ok("waits for the spec branch; the event SpecBranchMissing says more\n")
+        }
+        revision => revision.map(|_| "ok\n"),
+    }
 }

@@ -4,10 +4,17 @@ use qonnect_schema::api::EventSeverity;
 
 use super::Lead;
 use super::messages::tell;
+use crate::knowledge::Knowledge;
 
 /// The newer of these two events says how things stand, to the next leader and to the console.
 const MISSING: &str = "SpecBranchMissing";
 const FOUND: &str = "SpecBranchFound";
+
+/// Returns whether a leader has said that the spec branch does not exist.
+pub fn lacks_spec_branch(knowledge: &Knowledge) -> bool {
+    let mut reasons = knowledge.events.iter().rev().map(|event| event.reason.as_str());
+    reasons.find(|reason| [MISSING, FOUND].contains(reason)) == Some(MISSING)
+}
 
 impl Lead {
     /// Records an event if the events do not say what this leader has seen.
@@ -15,8 +22,7 @@ impl Lead {
         if self.leadership.is_none() {
             return;
         }
-        let mut reasons = self.knowledge.events.iter().rev().map(|event| event.reason.as_str());
-        let is_told = reasons.find(|reason| [MISSING, FOUND].contains(reason)) == Some(MISSING);
+        let is_told = lacks_spec_branch(&self.knowledge);
         match &self.missing {
             Some(branch) if !is_told => {
                 let message = format!(

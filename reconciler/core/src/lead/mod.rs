@@ -46,6 +46,7 @@ pub use fence::Fence;
 use leadership::{Leadership, Sources};
 use messages::tell;
 pub use messages::{Effect, Event, Pushed, ReviewRequest, ReviewResult, Tip};
+pub use missing_branch::lacks_spec_branch;
 
 /// The state machine of a lead, as the leader or as a follower.
 #[derive(Debug, Default)]
