@@ -48,7 +48,7 @@ pub async fn check(config: &Config) -> bool {
             findings.add("cluster", version.map_err(|error| error.to_string()));
             if is_reached {
                 let kinds = release.iter().flat_map(|release| managed_kinds(&accounts, release)).collect();
-                rights(config, &cluster, kinds, accounts.cluster_role.is_some(), &mut findings).await;
+                rights(config, &cluster, kinds, accounts.cluster_role.as_deref(), &mut findings).await;
                 if release.as_ref().is_some_and(is_used) {
                     for (subject, result) in mesh(&cluster, &config.cluster).await {
                         findings.add(subject, result);
@@ -141,14 +141,22 @@ fn managed_kinds<'a>(
     })
 }
 
-/// Checks the rights of the agent. `makes_accounts`: it makes the accounts of applications, and they look into its namespaces.
+/// Checks the rights of the agent. With a `role`, it makes the accounts of applications, and they look into its namespaces.
 async fn rights(
     config: &Config,
     cluster: &Cluster,
     kinds: BTreeSet<(ManagedKind, bool)>,
-    makes_accounts: bool,
+    role: Option<&str>,
     findings: &mut Findings,
 ) {
+    let makes_accounts = role.is_some();
+    let to_role = |name: &str, verbs: &[&str]| {
+        Right::new("rbac.authorization.k8s.io", "clusterroles", None, verbs).named(Some(name))
+    };
+    if let Some(role) = role {
+        let consequence = "the accounts of applications get no rights";
+        check_right(cluster, &to_role(role, &["get", "bind"]), consequence, findings).await;
+    }
     for need in NEEDS {
         let right = Right::new(need.group, need.resource, need.namespace, need.verbs).named(need.name);
         let right = match need.when {
@@ -185,6 +193,11 @@ async fn rights(
             }
             Err(why) => findings.add(&subject, Err(why)),
         }
+    }
+    if !findings.all_ok && !makes_accounts && config.impersonate == Accounts::default() {
+        let consequence =
+            "the agent writes all objects itself, and only therefore needs rights to their kinds";
+        check_right(cluster, &to_role(Accounts::ROLE, &["get"]), consequence, findings).await;
     }
 }
 

@@ -45,6 +45,7 @@ async fn an_agent_applies_applications_and_cannot_take_over_the_cluster() {
     // Before the first apply, there are no accounts yet.
     let (status, said) = world.ask("check");
     assert_eq!((status, said.contains("MISSING")), (Some(0), false), "{said}");
+    assert!(said.contains("qonnect-application: get, bind"), "{said}");
     let (status, said) = world.ask("diff");
     assert_eq!((status, said.contains("create  Secret shop/key")), (Some(1), true), "{said}");
     assert!(!said.contains("error"), "{said}");

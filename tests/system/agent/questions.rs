@@ -25,6 +25,7 @@ async fn an_agent_reports_missing_permissions_and_planned_changes() {
         "ok       cluster: Kubernetes v",
         "MISSING  right to nodes: may not get, list, watch: no capacity is known",
         "MISSING  right to configmaps in qonnect-system: may not get, list, create, patch",
+        "MISSING  right to clusterroles.rbac.authorization.k8s.io qonnect-application: may not get",
         "ok       lead http://127.0.0.1:",
     ] {
         assert!(said.contains(line), "{line}:\n{said}");
