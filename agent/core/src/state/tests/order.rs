@@ -3,6 +3,18 @@
 use super::*;
 
 #[test]
+fn a_revert_is_applied_although_the_saved_inventory_does_not_know_the_change() {
+    let (first, second) = (config("web", "a", "1"), config("web", "a", "2"));
+    let saved = installed(vec![first.clone()]).inventory().clone();
+    // The agent before has applied the second release, and ended.
+    let mut state = State::new(saved, Limits::default());
+    state.adopt(release(2, vec![second.clone()], &[]));
+    state.observe(&second.id, &live(&second, 2, "2"));
+    state.adopt(release(3, vec![first], &[]));
+    assert_eq!(apply_all(&mut state, 3, 0), ["a"]);
+}
+
+#[test]
 fn an_answer_that_is_older_than_the_deletion_does_not_count() {
     let mut state = State::default();
     let web = config("web", "a", "1");
