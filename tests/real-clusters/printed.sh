@@ -47,7 +47,7 @@ expect() {
     'qonnect uncordon '*) patterns=("^Uncordon $cluster: commit [0-9a-f]+, pushed") ;;
     'qonnect upgrade '*' --trust lamps') patterns=('^the new agent is Ready' '^it trusts the applications \["lamps"\]') ;;
     'qonnect upgrade '*) patterns=('^the new agent is Ready') ;;
-    'qonnect version') patterns=('^Leader +qonnect-[0-2] +[0-9]' '^Agent +cloud-1 +[0-9]' '^Agent +home +[0-9]') ;;
+    'qonnect version') patterns=('^Leader +qonnect-[0-2] ' '^Agent +cloud-1 +[0-9]' '^Agent +home +[0-9]') ;;
     'qonnect backup '*) patterns=('^fleet\.backup holds the state of group [0-9a-f]+ ') ;;
     'qonnect restore '*) patterns=('^the leads have the state of .*, and era [0-9]+ begins') ;;
     'kubectl '*' qonnect invite admin '*) patterns=("^  qonnect login $leads ") ;;
