@@ -21,7 +21,7 @@ pub(super) const SHORT_BODY_BYTES_MAX: usize = 16 << 10;
 
 /// The most entries of a JSON body, as [`entries`] counts them. A report with that many takes a lead to about 400 MiB. One of
 /// 5,000 nodes with all their labels and 5,000 components has about 450,000.
-const BODY_ENTRIES_MAX: usize = 500_000;
+pub(super) const BODY_ENTRIES_MAX: usize = 500_000;
 
 /// How long a request body may take. The longest one takes about as long on a line of 1 Mbit/s.
 const BODY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -95,28 +95,34 @@ pub(super) struct Body<T>(pub(super) T);
 impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
     type Rejection = HttpProblem;
 
-    async fn from_request(request: Request, state: &S) -> Result<Self, HttpProblem> {
-        let read = tokio::time::timeout(BODY_TIMEOUT, Bytes::from_request(request, state)).await;
-        let read = read.map_err(|_| {
-            HttpProblem::new(StatusCode::REQUEST_TIMEOUT, "TooSlow", "the request body took too long")
-        })?;
-        let bytes = read.map_err(|rejection: BytesRejection| {
-            let reason = match rejection.status() {
-                StatusCode::PAYLOAD_TOO_LARGE => "TooLarge",
-                _ => "BadBody",
-            };
-            HttpProblem::new(rejection.status(), reason, rejection.body_text())
-        })?;
-        if entries(&bytes) > BODY_ENTRIES_MAX {
-            let message = format!(
-                "the request has more than {BODY_ENTRIES_MAX} entries; if it is a report, the cluster needs fewer nodes or components"
-            );
-            return Err(HttpProblem::new(StatusCode::PAYLOAD_TOO_LARGE, "TooLarge", message));
-        }
-        let body = serde_json::from_slice(&bytes);
+    async fn from_request(request: Request, _: &S) -> Result<Self, HttpProblem> {
+        let body = serde_json::from_slice(&read_json(request).await?.0);
         body.map(Self)
             .map_err(|error| HttpProblem::new(StatusCode::BAD_REQUEST, "BadBody", error.to_string()))
     }
+}
+
+/// Reads a body within the limits of time, bytes and entries. Returns it with the number of its entries.
+pub(super) async fn read_json(request: Request) -> Result<(Bytes, usize), HttpProblem> {
+    let read = tokio::time::timeout(BODY_TIMEOUT, Bytes::from_request(request, &())).await;
+    let read = read.map_err(|_| {
+        HttpProblem::new(StatusCode::REQUEST_TIMEOUT, "TooSlow", "the request body took too long")
+    })?;
+    let bytes = read.map_err(|rejection: BytesRejection| {
+        let reason = match rejection.status() {
+            StatusCode::PAYLOAD_TOO_LARGE => "TooLarge",
+            _ => "BadBody",
+        };
+        HttpProblem::new(rejection.status(), reason, rejection.body_text())
+    })?;
+    let entries = entries(&bytes);
+    if entries > BODY_ENTRIES_MAX {
+        let message = format!(
+            "the request has more than {BODY_ENTRIES_MAX} entries; if it is a report, the cluster needs fewer nodes or components"
+        );
+        return Err(HttpProblem::new(StatusCode::PAYLOAD_TOO_LARGE, "TooLarge", message));
+    }
+    Ok((bytes, entries))
 }
 
 /// Counts the values of a JSON text without parsing it. Each takes far more memory than text, and a list or object as much as four.
