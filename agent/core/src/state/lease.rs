@@ -23,7 +23,7 @@ impl State {
             return false;
         }
         let Some(mut release) = self.release.take() else { return false };
-        let mut changed = false;
+        let mut changed = Vec::new();
         for desired in &mut release.objects {
             let other = match held {
                 true if self.is_stopped(&desired.id) => {
@@ -33,7 +33,7 @@ impl State {
                 false => at_zero(desired),
             };
             let Some(other) = other else { continue };
-            changed = true;
+            changed.push(other.clone());
             let before = std::mem::replace(desired, other);
             self.objects.update(&desired.id, |tracked| {
                 tracked.previous = Some(before.body.clone());
@@ -44,7 +44,8 @@ impl State {
             });
         }
         self.release = Some(release);
-        changed
+        changed.iter().for_each(|desired| self.doubt(desired));
+        !changed.is_empty()
     }
 
     /// Returns a release with the workloads scaled to zero that must not run now, and their manifests as they were.

@@ -48,9 +48,13 @@ impl State {
         let changed = release.objects.iter().filter(|object| self.desired(&object.id) != Some(*object));
         let changed: BTreeSet<Owner> = changed.map(|object| object.owner.clone()).collect();
         self.dependencies = Dependencies::of(&release, &self.dependencies, &changed);
-        let doubtful: Vec<Desired> =
-            release.objects.iter().filter(|new| self.is_doubtful(new)).cloned().collect();
-        doubtful.iter().for_each(|desired| self.record(desired, None));
+        if self.release.is_some() {
+            for new in &release.objects {
+                if self.desired(&new.id).is_none_or(|old| old.hash != new.hash) {
+                    self.doubt(new);
+                }
+            }
+        }
         if let Some(old) = self.release.take() {
             self.remember(old);
         }
@@ -97,14 +101,14 @@ impl State {
         scaled.iter().for_each(|id| self.compare_replicas(id));
     }
 
-    /// Returns true if the inventory says that a new manifest is applied, but the live object was compared with another one.
+    /// Has a manifest applied again that the inventory takes for applied, because the live object was compared with another one.
     ///
     /// An agent may have applied that other one, and ended before it saved the inventory. No watch shows the object again.
-    fn is_doubtful(&self, new: &Desired) -> bool {
-        self.release.is_some()
-            && self.desired(&new.id).is_none_or(|old| old.hash != new.hash)
-            && self.applied_hash(new) == Some(&new.hash)
-            && self.live(&new.id).is_some()
+    pub(super) fn doubt(&mut self, new: &Desired) {
+        if self.applied_hash(new) == Some(&new.hash) && self.live(&new.id).is_some() {
+            // Without any hash the component would count as new, and its hooks for an installation would run.
+            self.record(new, Some("unknown".into()));
+        }
     }
 
     /// Compares the replicas of an object that had an autoscaler in the last release with its manifest. If it has none any more,

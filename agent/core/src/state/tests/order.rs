@@ -10,7 +10,8 @@ fn a_revert_is_applied_although_the_saved_inventory_does_not_know_the_change() {
     let mut state = State::new(saved, Limits::default());
     state.adopt(release(2, vec![second.clone()], &[]));
     state.observe(&second.id, &live(&second, 2, "2"));
-    state.adopt(release(3, vec![first], &[]));
+    state.adopt(release(3, vec![first.clone()], &[]));
+    assert!(state.applied_hash(&first).is_some(), "it is no new installation");
     assert_eq!(apply_all(&mut state, 3, 0), ["a"]);
 }
 
