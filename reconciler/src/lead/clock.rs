@@ -16,10 +16,13 @@ pub(super) async fn run(consensus: Consensus) {
         tokio::time::sleep(PAUSE).await;
         let (leadership, knowledge) = (*consensus.leadership().borrow(), consensus.knowledge());
         let to = Timestamp::now();
-        let Some(leadership) = leadership.filter(|_| knowledge.is_ahead_of(to)) else { continue };
+        let Some(leadership) = leadership.filter(|_| knowledge.is_ahead_of(to) || knowledge.has_returned(to))
+        else {
+            continue;
+        };
         let result = consensus.propose_as(leadership, consensus.command(Change::SetClock { to })).await;
         if let Some(error) = result.as_ref().err().filter(|_| !is_logged) {
-            tracing::warn!(%error, "the time of the leads is ahead of this clock and cannot be set back, will retry");
+            tracing::warn!(%error, "the time of the leads differs from this clock and cannot be corrected, will retry");
         }
         is_logged = result.is_err();
     }

@@ -27,6 +27,12 @@ pub(super) struct SetBack {
     to: Timestamp,
 }
 
+impl SetBack {
+    fn is_undone_at(&self, clock: Timestamp) -> bool {
+        self.from.duration_since(clock) <= AHEAD_MAX
+    }
+}
+
 impl Knowledge {
     /// Returns the snapshot at the time of a clock, which may have jumped since the last command.
     pub(crate) fn snapshot_at(&self, clock: Timestamp) -> SnapshotSpec {
@@ -38,6 +44,11 @@ impl Knowledge {
     /// Returns whether the time has to be set back to this one.
     pub fn is_ahead_of(&self, clock: Timestamp) -> bool {
         self.now.duration_since(clock) > AHEAD_MAX
+    }
+
+    /// Returns whether the clock has returned to a time from which it was set back. Waits stand still until a command says so.
+    pub fn has_returned(&self, clock: Timestamp) -> bool {
+        clock > self.now && self.set_backs.iter().any(|back| back.is_undone_at(clock))
     }
 
     /// Returns the time of issue for a new certificate of `owner`. It does not depend on the clock of the lead that signs.
@@ -90,7 +101,7 @@ impl Knowledge {
             return;
         }
         let step = clock.duration_since(std::mem::replace(&mut self.now, clock));
-        let undone = self.set_backs.extract_if(.., |back| back.from.duration_since(clock) <= AHEAD_MAX);
+        let undone = self.set_backs.extract_if(.., |back| back.is_undone_at(clock));
         let Some(earliest) = undone.map(|back| back.to).min() else { return };
         self.correct_times(|time| {
             // Earlier times were neither set back nor read from the wrong clock.
@@ -228,6 +239,16 @@ mod tests {
         assert_eq!(placed.arrived.unwrap().at, at(EARLY));
         assert_eq!(placed.moving.as_ref().unwrap().deadline, at(EARLY + 600));
         assert_eq!(placed.improved, [at(5), at(EARLY)]);
+    }
+
+    #[test]
+    fn one_command_records_that_the_clock_has_returned() {
+        let mut knowledge = Knowledge::default();
+        apply(&mut knowledge, LATE, revoke());
+        set_back(&mut knowledge);
+        assert!(!knowledge.has_returned(at(EARLY + 5)) && knowledge.has_returned(at(LATE + 5)));
+        apply(&mut knowledge, LATE + 5, Change::SetClock { to: at(LATE + 5) });
+        assert!(!knowledge.has_returned(at(LATE + 10)));
     }
 
     #[test]
