@@ -4,9 +4,10 @@
 #
 #   REPOSITORY=https://git.example.org/me/fleet.git GIT_TOKEN_FILE=token ./create.sh
 #
-# REPOSITORY holds a copy of example-repo; the clusters must reach it. GIT_TOKEN_FILE holds a token that may push to
-# it, and only the lead gets it. AGENT_GIT_TOKEN_FILE may hold one that can only read: agents then go on without the
-# lead. ONLY="cloud-performance fog-cost" creates some of the clusters.
+# REPOSITORY holds a copy of example-repo, switched to its testbed; the clusters must reach it.
+# GIT_TOKEN_FILE holds a token that may push to it, and only the lead gets it.
+# AGENT_GIT_TOKEN_FILE may hold one that can only read: agents then go on without the lead.
+# ONLY="cloud-performance fog-cost" creates some of the clusters.
 set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=settings.sh
 . "$(dirname "$0")/settings.sh"
@@ -14,7 +15,7 @@ set -euo pipefail
 repository=${REPOSITORY:-}
 token_file=${GIT_TOKEN_FILE:-}
 agent_token_file=${AGENT_GIT_TOKEN_FILE:-}
-[ -n "$repository" ] || die "REPOSITORY is not set: the https URL of a copy of example-repo"
+[ -n "$repository" ] || die "REPOSITORY is not set: the https URL of a copy of example-repo, switched to its testbed"
 [ -r "$token_file" ] || die "GIT_TOKEN_FILE is not set or not readable: a token that may push to $repository"
 need docker kind kubectl openssl
 if [ -n "${ONLY:-}" ]; then

@@ -1,5 +1,5 @@
 //! The examples that users copy are valid: the example repository has no errors, and the kind clusters match its
-//! clusters.
+//! testbed.
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -24,7 +24,8 @@ fn every_schema_that_an_example_names_exists() {
     for source in qonnect_tests::sources::with(".yaml", &["example-repo/"]) {
         let named =
             source.text.lines().find_map(|line| line.strip_prefix("# yaml-language-server: $schema="));
-        let file = repository().join(&source.path);
+        // The files of the testbed are used at the root of a repository.
+        let file = repository().join(source.path.replace("/testbed/", "/"));
         let folder = file.parent().expect("a file lies in a folder");
         match named {
             Some(schema) if folder.join(schema).is_file() => {}
@@ -51,13 +52,13 @@ fn every_table_is_valid_as_a_signal() {
 }
 
 #[test]
-fn kind_creates_the_clusters_of_the_example_with_the_same_rates() {
-    let example = names("example-repo/clusters");
+fn kind_creates_the_clusters_of_the_testbed_with_the_same_rates() {
+    let example = names("example-repo/testbed/clusters");
     assert_eq!(example, names("kind-clusters/clusters"));
     let settings = read("kind-clusters/settings.sh");
     for name in example {
         assert!(settings.contains(&name), "settings.sh does not know {name}");
-        let cluster: Cluster = yaml::from_str(&read(&format!("example-repo/clusters/{name}.yaml"))).unwrap();
+        let cluster: Cluster = yaml::from_str(&read(&format!("example-repo/testbed/clusters/{name}.yaml"))).unwrap();
         let kind = read(&format!("kind-clusters/clusters/{name}.yaml"));
         let rates = cluster.spec.defaults;
         for (label, rate) in [
@@ -65,7 +66,7 @@ fn kind_creates_the_clusters_of_the_example_with_the_same_rates() {
             ("price", rates.price.map(|rate| rate.to_string())),
             ("bandwidth", rates.bandwidth.map(|rate| rate.to_string())),
         ] {
-            let rate = rate.expect("the example declares every rate");
+            let rate = rate.expect("the testbed declares every rate");
             let value =
                 kind.lines().find_map(|line| line.trim().strip_prefix(&format!("qonnect.io/{label}: ")));
             assert_eq!(value.map(|value| value.trim_matches('"')), Some(rate.as_str()), "{label} of {name}");

@@ -26,7 +26,7 @@ pub struct FleetConfig {
 pub enum Error {
     #[error(
         "`{0}` is not NAME or NAME:KEY=VALUE,... with the keys cpu, memory, storage, pods, energy, price, \
-        bandwidth, region and nodes"
+        bandwidth, type, spot, region and nodes"
     )]
     Form(String),
     #[error("{0}")]
@@ -54,6 +54,8 @@ fn default_node(cluster: &str) -> DeclaredNode {
     DeclaredNode {
         name: format!("{cluster}-worker"),
         count: 1,
+        machine_type: None,
+        spot: false,
         cpu: Cpu(6000),
         memory: Bytes(8 << 30),
         storage: Bytes(16 << 30),
@@ -90,6 +92,8 @@ impl std::str::FromStr for ClusterConfig {
                 "energy" => node.energy = Some(value.parse()?),
                 "price" => node.price = Some(value.parse()?),
                 "bandwidth" => node.bandwidth = Some(value.parse()?),
+                "type" => node.machine_type = Some(value.to_owned()),
+                "spot" => node.spot = value.parse().map_err(|_| wrong())?,
                 "region" => region = Some(value.to_owned()),
                 _ => return Err(wrong()),
             }
@@ -114,7 +118,7 @@ mod tests {
             ("edge-1", Cpu(2000), Bytes(512 << 20), 3)
         );
         assert_eq!(cluster.spec.region.as_deref(), Some("berlin"));
-        for text in ["", "Edge", "a:cpu", "a:cpu=x", "a:gpu=1", "-a", "a:nodes=-1"] {
+        for text in ["", "Edge", "a:cpu", "a:cpu=x", "a:gpu=1", "-a", "a:nodes=-1", "a:spot=1"] {
             assert!(text.parse::<ClusterConfig>().is_err(), "{text}");
         }
     }

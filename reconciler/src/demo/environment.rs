@@ -8,6 +8,9 @@ use anyhow::Context as _;
 use futures::StreamExt as _;
 use qonnect_schema::api::{ClusterView, List};
 use qonnect_schema::documents::snapshot::ClusterStatus;
+use qonnect_schema::units::Span;
+use qonnect_schema::{Fleet, yaml};
+use serde_json::{Value, json};
 
 use super::agents::Agents;
 use super::clusters::Clusters;
@@ -26,6 +29,9 @@ use crate::git_server::GitServer;
 /// The time limit for each state that the demo waits for.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
 
+/// How long a day lasts in the demo.
+pub(super) const DAY: Span = Span(12_000);
+
 /// The running fleet. All its processes end when this value is dropped.
 pub(super) struct Environment {
     pub(super) client: Client,
@@ -41,6 +47,8 @@ pub(super) struct Environment {
     pub(super) agents: Agents,
     /// The cluster that the demo has stopped and not started again.
     pub(super) stopped_cluster: Option<String>,
+    /// True if the example has `moves.payback`.
+    pub(super) looks_ahead: bool,
     _git: GitServer,
 }
 
@@ -66,8 +74,8 @@ impl Environment {
         let git = serve_git(&folder.join("git"), &leads.urls()).await?;
         let repository = git.url(REPOSITORY);
         let clone = Clone::new(&repository, &folder.join("clone")).await?;
-        clone.copy(example, |path| !path.starts_with("apps/"))?;
-        shorten_timeouts(&clone)?;
+        clone.copy(example, |path| !path.starts_with("apps/") && !path.starts_with("testbed/"))?;
+        let looks_ahead = shorten_times(&clone)?;
         clone.push("Add nine clusters").await?;
         terminal::done("Git repository", &repository);
 
@@ -111,6 +119,7 @@ impl Environment {
             sim,
             agents,
             stopped_cluster: None,
+            looks_ahead,
             _git: git,
         };
         let all_ready = |list: &List<ClusterView>| {
@@ -169,10 +178,12 @@ impl Environment {
             "needed by the commands below",
         );
         terminal::hint("qonnect get clusters", "also nodes, apps, placements, revisions and events");
+        terminal::hint("qonnect get rates", "shows prices, watts and carbon intensities, each with its source");
         terminal::hint("qonnect raft status", "shows the leads and the leader");
         terminal::hint("qonnect explain bookinfo", "works after you have pushed apps/bookinfo again");
+        let cluster = self.clusters.names().next().unwrap_or_default();
         terminal::hint(
-            &format!("kubectl --kubeconfig {}/fog-cost.kubeconfig get all -A", self.kubeconfigs.display()),
+            &format!("kubectl --kubeconfig {}/{cluster}.kubeconfig get all -A", self.kubeconfigs.display()),
             "shows the objects in a cluster",
         );
         terminal::hint(
@@ -183,14 +194,27 @@ impl Environment {
     }
 }
 
-/// Sets short timeouts in `fleet.yaml`, so that lost clusters are detected and components move within seconds. They move to every
-/// better cluster: the clusters of the example differ by 6 % in energy, which is too little for a move by default.
-fn shorten_timeouts(clone: &Clone) -> anyhow::Result<()> {
-    const SETTINGS: &str = "spec:\n  # Short for the demo; the defaults are 5s, 15s, 30s, and 10m.\n  \
-        lease: {heartbeat: 1s, suspectAfter: 4s, lostAfter: 8s}\n  moves: {residence: 0s, price: 0}\n";
-    let fleet = clone.read("fleet.yaml")?;
-    anyhow::ensure!(fleet.contains("\nspec:\n"), "the example's fleet.yaml has no `spec:`");
-    clone.write("fleet.yaml", fleet.replacen("spec:\n", SETTINGS, 1).as_bytes())
+/// Shortens the times in `fleet.yaml`, so that lost clusters are detected and components move within seconds. Returns whether the fleet
+/// looks ahead.
+fn shorten_times(clone: &Clone) -> anyhow::Result<bool> {
+    const NOTE: &str = "# The times in `lease` and `moves` are short for the demo. Do not copy them to a real fleet.\n";
+    let text = clone.read("fleet.yaml")?;
+    let moves = yaml::from_str::<Fleet>(&text).context("the example's fleet.yaml is not valid")?.spec.moves;
+    let shorten = |span: Span| Span((span.as_hours() * DAY.0 as f64 / 24.0).ceil() as u64);
+    let mut fleet: Value = yaml::from_str(&text)?;
+    fleet["spec"]["lease"] = json!({"heartbeat": "1s", "suspectAfter": "4s", "lostAfter": "8s"});
+    fleet["spec"]["moves"] = match moves.payback {
+        Some(payback) => json!({
+            "residence": "0s",
+            "payback": shorten(payback),
+            "overlap": shorten(moves.overlap),
+            "horizon": shorten(moves.horizon),
+        }),
+        // The clusters of the paper's testbed differ by 6 % in energy, which is too little for a move by default.
+        None => json!({"residence": "0s", "price": 0}),
+    };
+    clone.write("fleet.yaml", format!("{NOTE}{}", yaml::to_string(&fleet)?).as_bytes())?;
+    Ok(moves.payback.is_some())
 }
 
 /// Returns the paths of the running program, and of `qonnect-agent` in its folder.
@@ -244,8 +268,8 @@ fn agent_config(
     repository: &str,
     leads: &[String],
     kubeconfig: &Path,
-) -> serde_json::Value {
-    serde_json::json!({
+) -> Value {
+    json!({
         "cluster": name,
         "data": folder.join(format!("agent-{name}")),
         "repository": {"url": repository, "branch": "qonnect/deploy"},

@@ -18,19 +18,16 @@ const FILES: &[(&str, &str)] = files![
     "apps/bookinfo/productpage.yaml",
     "apps/bookinfo/ratings.yaml",
     "apps/bookinfo/reviews.yaml",
-    "clusters/cloud-cost.yaml",
-    "clusters/cloud-energy.yaml",
-    "clusters/cloud-performance.yaml",
-    "clusters/edge-cost.yaml",
-    "clusters/edge-energy.yaml",
-    "clusters/edge-performance.yaml",
-    "clusters/fog-cost.yaml",
-    "clusters/fog-energy.yaml",
-    "clusters/fog-performance.yaml",
+    "clusters/aws-frankfurt.yaml",
+    "clusters/aws-paris.yaml",
+    "clusters/azure-milan.yaml",
+    "clusters/azure-sweden.yaml",
+    "clusters/gcp-finland.yaml",
+    "clusters/gcp-warsaw.yaml",
+    "clusters/office-lyon.yaml",
+    "clusters/plant-linz.yaml",
+    "clusters/shop-berlin.yaml",
     "fleet.yaml",
-    "signals/germany.yaml",
-    "signals/network.yaml",
-    "signals/processors.yaml",
 ];
 
 /// Returns the example of the checkout that the demo runs in. Elsewhere, writes the built-in one into `folder`.
@@ -60,7 +57,7 @@ mod tests {
     fn the_program_contains_all_documents_of_the_example() {
         let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("example");
         let mut documents = BTreeSet::from(["fleet.yaml".to_owned()]);
-        for folder in ["apps/bookinfo", "clusters", "signals"] {
+        for folder in ["apps/bookinfo", "clusters"] {
             for entry in std::fs::read_dir(example.join(folder)).unwrap() {
                 documents.insert(format!("{folder}/{}", entry.unwrap().file_name().to_str().unwrap()));
             }

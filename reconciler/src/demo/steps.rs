@@ -7,6 +7,7 @@ use super::terminal;
 use super::timeline::Timeline;
 
 mod application;
+mod carbon;
 mod fleet;
 mod leader;
 
@@ -20,6 +21,7 @@ pub(super) async fn run(demo: &mut Environment, timeline: &mut Timeline) -> anyh
         ("return", "Start the cluster again: its agent deletes the old objects"),
         ("drain", "Drain a cluster: all its components move away"),
         ("kill", "Kill the leader in the middle of a change: another lead finishes it"),
+        ("carbon", "Follow a day of a generated carbon curve: a short dip moves nothing, a windy evening does"),
         ("refuse", "Push a commit with an error: the leads refuse it, and nothing moves"),
         ("heal", "Delete an object by hand: the agent creates it again"),
         ("remove", "Remove the application: the agents delete all its objects"),
@@ -36,11 +38,16 @@ pub(super) async fn run(demo: &mut Environment, timeline: &mut Timeline) -> anyh
             "return" => fleet::restart_cluster(demo).await,
             "drain" => fleet::drain(demo).await,
             "kill" => leader::kill(demo).await,
+            "carbon" => carbon::follow_day(demo).await,
             "refuse" => application::push_error(demo).await,
             "heal" => application::delete_object(demo).await,
             _ => application::remove(demo).await,
         };
         let measured = measured.with_context(|| format!("step `{name}` failed"))?;
+        // The step does not apply to this example.
+        if measured.is_empty() {
+            continue;
+        }
         terminal::measured(&measured);
         // Without an application there is no page.
         if !matches!(*name, "place" | "remove" | "again") {

@@ -2,13 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::ensure;
-use qonnect_schema::api::{ClusterView, List, PlacementView, RevisionRecord, Verdict};
+use anyhow::{Context as _, ensure};
+use qonnect_schema::api::{ClusterView, List, PlacementView, RateKind, RateView, RevisionRecord, Verdict};
+use qonnect_schema::documents::placement::Score;
 use qonnect_schema::documents::snapshot::Health;
 
 use super::environment::Environment;
 use super::repository::Push;
 use super::timeline::Measured;
+
+/// The cluster of a component, compared with the next best one.
+pub(super) struct Choice {
+    pub(super) cluster: String,
+    pub(super) next: String,
+    /// What the component would cost or emit on `next`, divided by what it does now.
+    pub(super) ratio: f64,
+}
 
 /// Waits until a push is accepted, published and applied on all clusters.
 pub(super) async fn deployed(demo: &mut Environment, push: &Push) -> anyhow::Result<Vec<Measured>> {
@@ -55,8 +64,44 @@ pub(super) async fn settled(demo: &mut Environment) -> anyhow::Result<List<Place
     demo.until("all components to be Ready", all).await
 }
 
+/// Waits until a component is Ready on another cluster and its move is complete. Returns the new cluster.
+pub(super) async fn moved_from(demo: &mut Environment, component: &str, from: &str) -> anyhow::Result<String> {
+    let has_moved = |item: &PlacementView| {
+        item.component == component
+            && is_settled(item)
+            && item.cluster.as_deref().is_some_and(|cluster| cluster != from)
+    };
+    let condition = |list: &List<PlacementView>| list.items.iter().any(has_moved);
+    let list = demo.until(&format!("{component} to leave {from}"), condition).await?;
+    let item = list.items.into_iter().find(has_moved).context("the list was just searched")?;
+    item.cluster.context("the component has a cluster")
+}
+
+/// Waits until nothing moves, and compares the cluster of a component with the next best one for an objective.
+pub(super) async fn runner_up(demo: &mut Environment, component: &str, objective: &str) -> anyhow::Result<Choice> {
+    let raw = |score: &Score| score.terms.iter().find(|term| term.name == objective).map(|term| term.raw);
+    let compare = |item: &PlacementView| {
+        let others = item.others.iter().filter(|other| other.refused.is_none());
+        let others = others.filter_map(|other| Some((&other.cluster, raw(other.score.as_ref()?)?)));
+        let (next, there) = others.min_by(|a, b| a.1.total_cmp(&b.1))?;
+        let here = raw(item.score.as_ref()?).filter(|here| *here > 0.0)?;
+        Some(Choice { cluster: item.cluster.clone()?, next: next.clone(), ratio: there / here })
+    };
+    let list = settled(demo).await?;
+    let choice = list.items.iter().find(|item| item.component == component).and_then(compare);
+    choice.with_context(|| format!("the plan does not have the {objective} of {component} on two clusters"))
+}
+
+/// Waits until the leads know a rate of a cluster.
+pub(super) async fn rate(demo: &mut Environment, cluster: &str, kind: RateKind) -> anyhow::Result<RateView> {
+    let matches = |view: &RateView| view.cluster == cluster && view.rate == kind;
+    let condition = |list: &List<RateView>| list.items.iter().any(matches);
+    let list = demo.until(&format!("the {kind} of {cluster}"), condition).await?;
+    list.items.into_iter().find(matches).context("the list was just searched")
+}
+
 /// Returns whether a component is Ready and does not move.
-pub(super) fn is_settled(item: &PlacementView) -> bool {
+fn is_settled(item: &PlacementView) -> bool {
     item.moving.is_none() && item.status.as_ref().is_some_and(|status| status.health == Health::Ready)
 }
 

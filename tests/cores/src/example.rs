@@ -8,15 +8,31 @@ use qonnect_schema::tree::{Entry, Tree};
 
 use crate::repository;
 
-/// Reads what the product reads of `example-repo`: the files at its root and the folders of documents.
+/// Reads Bookinfo on the testbed of the paper. Its rates are typed, so they do not depend on the catalog.
 pub fn tree() -> Tree {
-    let mut tree = Tree::new();
     let root = repository().join("example-repo");
+    let testbed = root.join("testbed");
+    let mut tree = Tree::new();
     add_files(&root, "", &mut tree);
-    for folder in [CLUSTERS, SIGNALS, APPLICATIONS] {
-        add_folder(&root.join(folder), &format!("{folder}/"), &mut tree);
-    }
+    add_files(&testbed, "", &mut tree);
+    add_folders(&testbed, &[CLUSTERS, SIGNALS], &mut tree);
+    add_folders(&root, &[APPLICATIONS], &mut tree);
     tree
+}
+
+/// Reads `example-repo` as users copy it: Bookinfo on real machine types, with the rates of the catalog.
+pub fn with_catalog() -> Tree {
+    let root = repository().join("example-repo");
+    let mut tree = Tree::new();
+    add_files(&root, "", &mut tree);
+    add_folders(&root, &[CLUSTERS, APPLICATIONS], &mut tree);
+    tree
+}
+
+fn add_folders(root: &Path, folders: &[&str], tree: &mut Tree) {
+    for folder in folders {
+        add_folder(&root.join(folder), &format!("{folder}/"), tree);
+    }
 }
 
 /// Adds the files of `folder` and of all folders below it; `prefix` is the folder's path in the repository.

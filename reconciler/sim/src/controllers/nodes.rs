@@ -4,6 +4,7 @@ use std::net::Ipv4Addr;
 
 use qonnect_schema::ClusterSpec;
 use qonnect_schema::documents::cluster::DeclaredNode;
+use qonnect_schema::documents::node::{INSTANCE_TYPE, REGION, SPOT};
 use qonnect_schema::layout::SIMULATED;
 use serde_json::{Value, json};
 
@@ -72,6 +73,10 @@ fn node(cluster: &ClusterSpec, declared: &DeclaredNode, name: &str) -> Value {
     for (key, value) in &declared.labels {
         node["metadata"]["labels"][key] = value.as_str().into();
     }
+    if declared.spot {
+        let (key, value) = spot_label(declared.machine_type.as_deref());
+        node["metadata"]["labels"][key] = value.into();
+    }
     if !declared.taints.is_empty() {
         node["spec"]["taints"] = json!(declared.taints);
     }
@@ -84,7 +89,8 @@ fn node(cluster: &ClusterSpec, declared: &DeclaredNode, name: &str) -> Value {
             declared.bandwidth.or(defaults.bandwidth).map(|bandwidth| bandwidth.0.to_string()),
         ),
         ("qonnect.io/region", cluster.region.clone()),
-        ("topology.kubernetes.io/region", cluster.region.clone()),
+        (REGION, cluster.region.clone()),
+        (INSTANCE_TYPE, declared.machine_type.clone()),
     ];
     for (name, fact) in facts {
         let Some(fact) = fact else { continue };
@@ -106,6 +112,17 @@ fn node(cluster: &ClusterSpec, declared: &DeclaredNode, name: &str) -> Value {
         condition("Ready", true, "KubeletReady"),
     ]);
     node
+}
+
+/// Returns the label that the provider of a machine type gives to spot nodes. The form of the type's name tells the provider.
+fn spot_label(machine_type: Option<&str>) -> (&'static str, &'static str) {
+    let domain = match machine_type {
+        Some(name) if name.contains('.') => "eks.amazonaws.com/",
+        Some(name) if name.contains('_') => "kubernetes.azure.com/",
+        Some(name) if name.contains('-') => "cloud.google.com/",
+        _ => "qonnect.io/",
+    };
+    SPOT.into_iter().find(|(key, _)| key.starts_with(domain)).expect("each provider has a label for spot nodes")
 }
 
 /// Queues unschedulable pods and all DaemonSets again, after a node was added, changed or removed.
@@ -140,5 +157,31 @@ pub(crate) fn fill(state: &mut State, share: f64) {
             }]},
         });
         create(state, "pods", FILL, pod);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ClusterConfig;
+
+    fn labels(cluster: &str) -> Value {
+        let spec = cluster.parse::<ClusterConfig>().unwrap().spec;
+        node(&spec, &spec.nodes[0], "worker")["metadata"]["labels"].clone()
+    }
+
+    #[test]
+    fn a_node_has_the_labels_of_its_provider() {
+        for (machine_type, key, value) in [
+            ("m6i.xlarge", "eks.amazonaws.com/capacityType", "SPOT"),
+            ("e2-standard-4", "cloud.google.com/gke-spot", "true"),
+            ("Standard_D4s_v5", "kubernetes.azure.com/scalesetpriority", "spot"),
+            ("cpx31", "qonnect.io/spot", "true"),
+        ] {
+            let spot = labels(&format!("a:type={machine_type},spot=true,region=north"));
+            let found = [INSTANCE_TYPE, REGION, key].map(|key| spot[key].as_str());
+            assert_eq!(found, [machine_type, "north", value].map(Some));
+            assert!(labels(&format!("a:type={machine_type}"))[key].is_null());
+        }
     }
 }

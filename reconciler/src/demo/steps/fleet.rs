@@ -3,13 +3,13 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
-use qonnect_schema::api::{ClusterView, Event, List, PlacementView};
+use qonnect_schema::api::{ClusterView, Event, List, RateKind};
 use qonnect_schema::documents::snapshot::ClusterStatus;
 
 use crate::demo::environment::{Environment, TIMEOUT};
 use crate::demo::terminal;
 use crate::demo::timeline::Measured;
-use crate::demo::waits::{clusters_of, is_settled, settled};
+use crate::demo::waits::{clusters_of, moved_from, rate, runner_up, settled};
 
 const SIGNALS: &str = "signals/market.yaml";
 
@@ -18,19 +18,24 @@ const COMPONENT: &str = "reviews";
 
 /// Raises the price of the component's cluster, and then restores it. The component moves away and back.
 pub(super) async fn raise_price(demo: &mut Environment) -> anyhow::Result<Vec<Measured>> {
-    let from = cluster(demo).await?;
+    let choice = runner_up(demo, COMPONENT, "cost").await?;
+    let from = choice.cluster;
+    let old = rate(demo, &from, RateKind::Price).await?;
+    // Half as much again as the next best cluster costs, in whole cents.
+    let price = (old.value * choice.ratio.max(1.0) * 150.0).ceil() / 100.0;
     let document = format!(
         "apiVersion: qonnect.io/v1alpha1\nkind: Signals\nmetadata: {{name: market}}\nspec:\n  source: the demo\n  \
-         time: 2026-01-01T00:00:00Z\n  prices: [{{cluster: {from}, price: 90}}]\n"
+         time: 2026-01-01T00:00:00Z\n  prices: [{{cluster: {from}, price: {price}}}]\n"
     );
     demo.clone.write(SIGNALS, document.as_bytes())?;
-    let push = demo.clone.push(&format!("Raise the price of nodes on {from} to 90 per hour")).await?;
-    let to = moved_from(demo, &from).await?;
+    let push = demo.clone.push(&format!("Raise the price of nodes on {from} to {price} per hour")).await?;
+    terminal::line(&format!("the price of a node on {from} rose from {:.3} to {price:.3} {}", old.value, old.unit));
+    let to = moved_from(demo, COMPONENT, &from).await?;
     let moved = Measured::new("price → moved, make before break", push.started.elapsed());
     terminal::line(&format!("{COMPONENT} moved from {from} to {to}"));
     demo.clone.remove_file(SIGNALS)?;
     demo.clone.push("Restore the price").await?;
-    let back = moved_from(demo, &to).await?;
+    let back = moved_from(demo, COMPONENT, &to).await?;
     terminal::line(&format!("{COMPONENT} moved back to {back} after the price fell again"));
     Ok(vec![moved])
 }
@@ -48,7 +53,7 @@ pub(super) async fn stop_cluster(demo: &mut Environment) -> anyhow::Result<Vec<M
     let is_failover = |event: &Event| event.reason == "ComponentFailedOver" && event.message.contains(&from);
     demo.until("a new placement", |list: &List<Event>| list.items.iter().any(is_failover)).await?;
     let placed = stopped.elapsed();
-    let to = moved_from(demo, &from).await?;
+    let to = moved_from(demo, COMPONENT, &from).await?;
     let ready = stopped.elapsed();
     terminal::line(&format!("{COMPONENT} now runs on {to}"));
     terminal::line(
@@ -96,19 +101,6 @@ pub(super) async fn drain(demo: &mut Environment) -> anyhow::Result<Vec<Measured
 async fn cluster(demo: &mut Environment) -> anyhow::Result<String> {
     let clusters = clusters_of(&settled(demo).await?);
     clusters.get(COMPONENT).cloned().flatten().with_context(|| format!("{COMPONENT} has no cluster"))
-}
-
-/// Waits until the component is Ready on another cluster and its move is complete. Returns the new cluster.
-async fn moved_from(demo: &mut Environment, from: &str) -> anyhow::Result<String> {
-    let has_moved = |item: &PlacementView| {
-        item.component == COMPONENT
-            && is_settled(item)
-            && item.cluster.as_deref().is_some_and(|cluster| cluster != from)
-    };
-    let condition = |list: &List<PlacementView>| list.items.iter().any(has_moved);
-    let list = demo.until(&format!("{COMPONENT} to leave {from}"), condition).await?;
-    let item = list.items.into_iter().find(has_moved).context("the list was just searched")?;
-    item.cluster.context("the component has a cluster")
 }
 
 /// Waits until a cluster contains no objects of QONNECT.

@@ -15,13 +15,15 @@ use crate::demo::waits::{applied, clusters_of, settled, verdict};
 pub(super) async fn kill(demo: &mut Environment) -> anyhow::Result<Vec<Measured>> {
     settled(demo).await?;
     let old = leader(demo, |_| true).await?;
-    set_objectives(demo, "{energy: 1}")?;
-    let push = demo.clone.push("Change the objective of Bookinfo back to little energy").await?;
+    // The step with the carbon curve follows, if the fleet looks ahead.
+    let objective = if demo.looks_ahead { "carbon" } else { "energy" };
+    set_objectives(demo, &format!("{{{objective}: 1}}"))?;
+    let push = demo.clone.push(&format!("Change the objective of Bookinfo to little {objective}")).await?;
     let has_moves = |list: &List<PlacementView>| list.items.iter().any(|item| item.moving.is_some());
     let placements = demo.until("a component to move", has_moves).await?.items;
     let killed = Instant::now();
     demo.leads.kill(&old).await?;
-    terminal::line(&format!("killed the leader {old} while components move"));
+    terminal::line(&format!("killed the leader {old} while components move for `{objective}: 1`"));
     let new = leader(demo, |name| name != old).await?;
     let elected = Measured::new("killed → another leads", killed.elapsed());
     terminal::line(&format!("{new} is the new leader"));

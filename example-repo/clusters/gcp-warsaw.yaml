@@ -1,0 +1,10 @@
+# yaml-language-server: $schema=../schema/cluster.schema.json
+apiVersion: qonnect.io/v1alpha1
+kind: Cluster
+metadata: {name: gcp-warsaw}
+spec:
+  tier: fog
+  region: europe-central2
+  # Counts until an agent has reported the real nodes. The catalog has the rates of their type and region.
+  nodes:
+    - {name: gcp-warsaw-node, count: 2, type: n2-standard-4, spot: true, cpu: 4, memory: 16Gi}
