@@ -38,7 +38,7 @@ Run `qonnect cluster add NAME` again for a new one: the document of the cluster 
 
 Examples:
   # Add a cluster at the edge
-  qonnect cluster add home --tier edge --region eu-west --push")]
+  qonnect cluster add home --tier edge --country DE --push")]
 struct Add {
     /// Name of the new cluster
     #[arg(value_name = "NAME")]
@@ -46,16 +46,25 @@ struct Add {
     /// Tier of the cluster, such as cloud, fog or edge; needed unless the cluster is described already
     #[arg(long, value_name = "TIER")]
     tier: Option<String>,
-    /// Region of the cluster, such as eu-west
-    #[arg(long, value_name = "REGION")]
-    region: Option<String>,
-    /// Address at which other clusters reach its node ports [default: its nodes]
-    #[arg(long, value_name = "ADDRESS")]
-    ingress: Option<String>,
+    #[command(flatten)]
+    place: Place,
     #[command(flatten)]
     checkout: Checkout,
     #[command(flatten)]
     connection: Connection,
+}
+
+#[derive(Debug, Default, clap::Args)]
+pub(crate) struct Place {
+    /// Region of the cluster, such as eu-west
+    #[arg(long, value_name = "REGION")]
+    region: Option<String>,
+    /// Country of a cluster outside AWS, Google and Azure, such as DE or US-CA; it selects the carbon intensity
+    #[arg(long, value_name = "CODE")]
+    country: Option<String>,
+    /// Address at which other clusters reach its node ports [default: its nodes]
+    #[arg(long, value_name = "ADDRESS")]
+    ingress: Option<String>,
 }
 
 #[derive(Debug, clap::Args)]
@@ -90,7 +99,7 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
 }
 
 fn add(args: Add) -> anyhow::Result<()> {
-    let Add { name, tier, region, ingress, checkout, connection } = args;
+    let Add { name, tier, place, checkout, connection } = args;
     let file = file(&name)?;
     let mut alive = None;
     if checkout.root()?.join(&file).exists() {
@@ -103,8 +112,9 @@ fn add(args: Add) -> anyhow::Result<()> {
         let Some(tier) = tier else {
             anyhow::bail!("{file} does not exist yet; say which tier {name} has, such as --tier edge");
         };
-        let text = document(&name, &tier, region.as_deref(), ingress.as_deref())?;
+        let text = document(&name, &tier, &place)?;
         output::print(&checkout.create(&file, &text, &format!("Add {name}"))?)?;
+        output::print(&needs(&name))?;
     }
     let invited = connection.run(async |client| {
         // The leads read the new document at once, instead of at the next poll. Until then they would refuse the agent.
@@ -123,13 +133,20 @@ pub(crate) fn file(name: &str) -> anyhow::Result<String> {
     Ok(format!("{CLUSTERS}/{name}.yaml"))
 }
 
+/// Returns the line that says which rates the catalog cannot know.
+pub(super) fn needs(name: &str) -> String {
+    format!(
+        "outside AWS, Google and Azure, {CLUSTERS}/{name}.yaml needs `country`, and `defaults.price` or `power` with `electricity`\n"
+    )
+}
+
 /// Returns the document of a cluster, with the fields that people have given.
-pub(crate) fn document(
-    name: &str,
-    tier: &str,
-    region: Option<&str>,
-    ingress: Option<&str>,
-) -> anyhow::Result<String> {
+pub(crate) fn document(name: &str, tier: &str, place: &Place) -> anyhow::Result<String> {
+    let (region, ingress) = (place.region.as_deref(), place.ingress.as_deref());
+    let country = place.country.as_deref().map(str::to_ascii_uppercase);
+    if let Some(code) = &country {
+        ensure!(is_country(code), "`{code}` is no country; use its code of ISO 3166, such as DE or US-CA");
+    }
     let line = |field: &str, value: &Value| format!("  {field}: {}\n", one_line(value));
     let mut text = format!(
         "apiVersion: qonnect.io/v1alpha1\nkind: Cluster\nmetadata: {{name: {}}}\nspec:\n",
@@ -137,10 +154,19 @@ pub(crate) fn document(
     );
     text += &line("tier", &tier.into());
     text.extend(region.map(|region| line("region", &region.into())));
+    // In quotes, because readers of YAML 1.1 take the code of Norway for `false`.
+    text.extend(country.map(|code| format!("  country: \"{code}\"\n")));
     text.extend(ingress.map(|address| line("ingress", &json!({"address": address}))));
     // A value that is no valid one is refused here, and not after the push.
     yaml::from_str::<Cluster>(&text).context("this is no valid cluster")?;
     Ok(text)
+}
+
+/// Returns whether a text has the form that `country` of a `Cluster` allows.
+fn is_country(code: &str) -> bool {
+    let (country, part) = code.split_once('-').map_or((code, None), |(country, part)| (country, Some(part)));
+    let is_part = |part: &str| (1..=3).contains(&part.len()) && part.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    country.len() == 2 && country.bytes().all(|byte| byte.is_ascii_uppercase()) && part.is_none_or(is_part)
 }
 
 /// Returns the command to print. `alive` identifies the Kubernetes cluster that has the name and is not lost.
@@ -160,4 +186,22 @@ fn join_command(name: &str, leads: &str, invited: &Invitation, alive: Option<Str
         text += "\nReplace IMAGE by the image of `qonnect-agent`, or name it in `authority.agentImage` of the leads.\n";
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_cluster_gets_a_country_only_as_a_code() {
+        let country = |code: &str| {
+            let text = document("home", "edge", &Place { country: Some(code.into()), ..Place::default() }).ok()?;
+            yaml::from_str::<Cluster>(&text).unwrap().spec.country
+        };
+        assert_eq!(country("NO").as_deref(), Some("NO"));
+        assert_eq!(country("us-ca").as_deref(), Some("US-CA"));
+        for wrong in ["Germany", "DEU", "US-", ""] {
+            assert_eq!(country(wrong), None, "{wrong}");
+        }
+    }
 }

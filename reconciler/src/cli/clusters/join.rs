@@ -10,6 +10,7 @@ use qonnect_schema::yaml;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
+use super::cluster::needs;
 use super::installation::{self, AGENT, LOGS, NAMESPACE, Trust, command, read, template};
 use crate::cli::shared::output;
 
@@ -128,6 +129,7 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
         args.cluster
     );
     output::print(&args.trust.consequences())?;
+    output::print(&needs(&args.cluster))?;
     output::print(&format!("{0} has joined the fleet; `qonnect get clusters {0}` shows it\n", args.cluster))
 }
 

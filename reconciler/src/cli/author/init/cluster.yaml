@@ -6,12 +6,8 @@ metadata: {name: edge-1}
 spec:
   # Components choose clusters by tier: `cloud`, `fog`, `edge` or a word of your own.
   tier: edge
-  region: Europe/Berlin
   # With several clusters, write here how the others reach its node ports: the address of a node or of a load balancer.
   # ingress: {address: edge-1.example.org}
-  defaults:
-    energy: 0.0025 # kWh per vCPU-hour
-    price: 0.004 # currency per node-hour
   # The capacity that counts until the agent has reported the real nodes.
   nodes:
     - {name: worker, cpu: 4, memory: 8Gi}
