@@ -12,6 +12,7 @@ use qonnect_agent_core::state::State;
 use qonnect_git::signature::Signers;
 use qonnect_git::{Credentials, Remote};
 use qonnect_net::loopback::keeps_secrets;
+use qonnect_schema::documents::catalog::DOLLAR;
 use qonnect_schema::documents::tenant::PodSecurity;
 use qonnect_schema::units::Span;
 use qonnect_schema::yaml;
@@ -94,27 +95,59 @@ pub struct Measure {
     /// Probe the nodes of other clusters that calls are routed to, so that calls avoid a dead one within a second.
     pub reachability: bool,
     /// The Prometheus that knows the power of the nodes. `None`: power is not measured.
-    pub power: Option<Power>,
+    pub power: Option<Query>,
+    /// The Prometheus that knows the prices of the nodes. `None`: prices are not read.
+    pub price: Option<Price>,
 }
 
 impl Default for Measure {
     fn default() -> Self {
-        Self { every: Span::from_secs(60), round_trips: false, reachability: true, power: None }
+        Self { every: Span::from_secs(60), round_trips: false, reachability: true, power: None, price: None }
     }
 }
 
-/// How to ask Prometheus for the power of the nodes.
+/// How to ask Prometheus for a number of each node.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub struct Power {
+pub struct Query {
     /// The URL of Prometheus, without `/api`.
     pub url: Url,
-    /// A query whose result has one series for each node, in watts, with a single label that holds the node's name.
+    /// A query whose result has one series for each node, with a single label that holds the node's name.
     pub query: String,
     /// The file with the token; read again for each query.
     pub token_file: Option<PathBuf>,
     /// PEM: the authority that signs the certificate of Prometheus, if the system does not trust it.
     pub authority: Option<PathBuf>,
+}
+
+/// How to ask Prometheus for what each node costs in an hour: a [`Query`] with a default, and a currency.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct Price {
+    pub url: Url,
+    #[serde(default = "opencost")]
+    pub query: String,
+    /// The series of OpenCost do not name their currency.
+    #[serde(default = "dollar")]
+    pub currency: String,
+    pub token_file: Option<PathBuf>,
+    pub authority: Option<PathBuf>,
+}
+
+impl Price {
+    pub(crate) fn to_query(&self) -> Query {
+        let Self { url, query, token_file, authority, currency: _ } = self.clone();
+        Query { url, query, token_file, authority }
+    }
+}
+
+/// With `max`, a node that two replicas of OpenCost report does not count twice.
+fn opencost() -> String {
+    "max by (node) (node_total_hourly_cost)".into()
+}
+
+fn dollar() -> String {
+    DOLLAR.into()
 }
 
 /// The repository with the releases.
@@ -206,6 +239,8 @@ impl Config {
         let repository = &mut self.repository;
         let power = self.measure.power.iter_mut();
         let power = power.flat_map(|power| [&mut power.token_file, &mut power.authority]);
+        let price = self.measure.price.iter_mut();
+        let price = price.flat_map(|price| [&mut price.token_file, &mut price.authority]);
         let files = [
             &mut self.authority,
             &mut self.certificate,
@@ -220,7 +255,7 @@ impl Config {
         let signers = repository.signers.iter_mut();
         let signers =
             signers.flat_map(|signers| std::iter::once(&mut signers.allowed).chain(&mut signers.revoked));
-        files.into_iter().chain(power).flatten().chain(signers).for_each(change);
+        files.into_iter().chain(power).chain(price).flatten().chain(signers).for_each(change);
     }
 
     /// Returns the first field that is wrong, and why.
@@ -269,6 +304,15 @@ impl Config {
             && !keeps_secrets(&power.url)
         {
             return Err(("measure", unsafe_token(&power.url)));
+        }
+        if let Some(Price { url, currency, token_file, .. }) = &self.measure.price {
+            if token_file.is_some() && !keeps_secrets(url) {
+                return Err(("measure.price", unsafe_token(url)));
+            }
+            if currency.len() != 3 || !currency.bytes().all(|byte| byte.is_ascii_uppercase()) {
+                let why = format!("`{currency}` is not the code of a currency, such as USD or EUR");
+                return Err(("measure.price.currency", why));
+            }
         }
         // Measuring more often would change what is measured.
         if self.measure.every < Span::from_secs(1) {
@@ -354,6 +398,19 @@ mod tests {
             let error = read(text).unwrap_err().to_string();
             assert!(error.contains("agent.yaml") && error.contains(wanted), "{error}");
         }
+    }
+
+    #[test]
+    fn prices_are_those_of_opencost_in_dollars_unless_the_file_says_otherwise() {
+        let with = |more: &str| {
+            let start = "cluster: fog\ndata: x\nrepository: {url: a}\n";
+            read(&format!("{start}measure: {{price: {{url: 'http://prometheus:9090'{more}}}}}\n"))
+        };
+        let price = with("").unwrap().measure.price.unwrap();
+        assert_eq!((price.query.as_str(), price.currency.as_str()), ("max by (node) (node_total_hourly_cost)", "USD"));
+        assert!(with(", authority: ca.pem").unwrap().measure.price.unwrap().authority.unwrap().is_absolute());
+        assert!(with(", currency: euro").unwrap_err().to_string().contains("measure.price.currency: `euro`"));
+        assert!(with(", tokenFile: t").unwrap_err().to_string().contains("https only"));
     }
 
     #[test]

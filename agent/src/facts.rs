@@ -93,6 +93,10 @@ impl Facts {
         self.nodes.complete.then(|| facts::with_pods(all, self.unplanned(state).map(|(_, pod)| pod)))
     }
 
+    pub(crate) fn node_names(&self) -> BTreeSet<&str> {
+        self.nodes.known.values().map(|known| known.node.name.as_str()).collect()
+    }
+
     /// Returns all pods except those of custom resources that plans count.
     fn unplanned<'a>(&'a self, state: &'a State) -> impl Iterator<Item = (&'a ObjectId, &'a Pod)> {
         self.pods.known.iter().filter(move |(id, _)| !matches!(state.operated_pod(id), Some((_, true))))

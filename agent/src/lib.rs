@@ -27,6 +27,6 @@ mod sync;
 mod uplink;
 
 pub use ask::{check, diff};
-pub use config::{Config, Error as ConfigError, Measure, Overrides, Power, Repository, load};
+pub use config::{Config, Error as ConfigError, Measure, Overrides, Price, Query, Repository, load};
 pub use memory::tune as tune_memory;
 pub use run::run;

@@ -1,4 +1,4 @@
-//! Measures what Kubernetes objects do not show: the usage and power of nodes, and round trips to other clusters.
+//! Measures what Kubernetes objects do not show: the usage, power and prices of nodes, and round trips to other clusters.
 
 mod prometheus;
 mod round_trips;
@@ -7,15 +7,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use jiff::Timestamp;
 use qonnect_agent_core::measured::without_small_changes;
+use qonnect_agent_core::prices::Reading;
 use qonnect_net::retry::jittered;
 use qonnect_schema::documents::measured::{Measured, Usage};
-use qonnect_schema::units::Latency;
-use tokio::sync::watch;
+use qonnect_schema::units::{Latency, Span};
+use tokio::sync::{mpsc, watch};
 use tracing::warn;
 
 use crate::cluster::Cluster;
-use crate::config::{Measure, Power};
+use crate::config::{Measure, Price, Query};
 use crate::http;
 use crate::network::Network;
 use crate::uplink::Uplink;
@@ -42,7 +44,7 @@ pub(crate) async fn measure(
     while !sender.is_closed() {
         usage.update(cluster.usage().await);
         if let Some(prometheus) = &prometheus {
-            watts.update(prometheus.watts().await);
+            watts.update(prometheus.by_node().await);
         }
         if config.round_trips && !round_trips.measure(cluster.network, &uplink).await && is_first {
             // Without a first result, the leads keep the round trips of the agent's last run.
@@ -59,15 +61,38 @@ pub(crate) async fn measure(
             *sent = next;
             is_changed
         });
-        // Between two and four thirds of the interval, so that agents that started together spread their requests.
-        tokio::time::sleep(jittered(config.every.as_duration().saturating_mul(4) / 3)).await;
+        pause(config.every).await;
     }
     Ok(())
 }
 
-/// Asks Prometheus once for the watts of each node.
-pub(crate) async fn watts(power: &Power) -> Result<BTreeMap<String, f64>, String> {
-    Prometheus::new(power).map_err(|error| error.to_string())?.watts().await
+/// Reads prices round after round until the receiver is dropped. The reporter judges them, because it knows the nodes.
+pub(crate) async fn read_prices(price: Price, every: Span, sender: mpsc::Sender<Result<Reading, String>>) {
+    let prometheus = match Prometheus::new(&price.to_query()) {
+        Ok(prometheus) => prometheus,
+        Err(error) => {
+            warn!(%error, "no prices are read; correct the configuration and restart the agent");
+            return;
+        }
+    };
+    while sender.send(prometheus.by_node().await.map(|values| reading(&price, values))).await.is_ok() {
+        pause(every).await;
+    }
+}
+
+/// Returns prices that Prometheus has just given.
+pub(crate) fn reading(price: &Price, values: BTreeMap<String, f64>) -> Reading {
+    Reading { time: Timestamp::now(), currency: price.currency.clone(), values }
+}
+
+/// Asks Prometheus once for the value of each node.
+pub(crate) async fn ask(query: &Query) -> Result<BTreeMap<String, f64>, String> {
+    Prometheus::new(query).map_err(|error| error.to_string())?.by_node().await
+}
+
+/// Waits between two and four thirds of the interval, so that agents that started together spread their requests.
+async fn pause(every: Span) {
+    tokio::time::sleep(jittered(every.as_duration().saturating_mul(4) / 3)).await;
 }
 
 /// The last values of one measurement, by node.

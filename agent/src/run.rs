@@ -111,7 +111,7 @@ async fn act(
     let mut agent = Agent {
         fetcher: Fetcher::new(&config, repository.clone(), uplink.clone(), shared.clone(), accepted),
         syncer: Syncer::new(cluster.clone(), shared.clone(), repository, uplink.clone(), permit, store),
-        reporter: Reporter::new(uplink.clone(), shared.clone(), config.cluster),
+        reporter: Reporter::new(uplink.clone(), shared.clone(), config.cluster, config.measure.price.is_some()),
         shared,
         probes,
         not_stored,
@@ -181,6 +181,7 @@ impl Agent {
                 Ok(()) = inputs.measured.changed() => {
                     self.reporter.measured(inputs.measured.borrow_and_update().clone());
                 }
+                Some(reading) = inputs.prices.recv() => self.reporter.priced(reading),
                 Some(answer) = inputs.names.recv() => self.syncer.resolved(answer, &mut self.reporter),
                 Some(answer) = inputs.keys.recv() => self.syncer.issued(answer, &mut self.reporter),
                 Ok(()) = inputs.silent.changed() => {

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use qonnect_schema::api::NodeDetails;
 use qonnect_schema::documents::cluster::{Taint, TaintEffect};
+use qonnect_schema::documents::node::{INSTANCE_TYPE, REGION as PROVIDER_REGION, SPOT};
 use qonnect_schema::documents::snapshot::{Node, Resources, is_pressure};
 use qonnect_schema::layout::label;
 use qonnect_schema::manifest::items;
@@ -137,9 +138,11 @@ pub fn taints(object: &Value) -> Vec<Taint> {
 /// Returns the labels of a node that are reported, and whether it has more.
 fn labels(labels: &Value) -> (BTreeMap<String, String>, bool) {
     let rank = |name: &str| match () {
-        () if FIRST_LABELS.iter().any(|first| name.starts_with(first)) => 0,
-        () if name.starts_with(LAST_LABELS) => 2,
-        () => 1,
+        // These select the rates in the catalog, so no number of other labels may displace them.
+        () if [INSTANCE_TYPE, PROVIDER_REGION].contains(&name) || SPOT.iter().any(|(key, _)| *key == name) => 0,
+        () if FIRST_LABELS.iter().any(|first| name.starts_with(first)) => 1,
+        () if name.starts_with(LAST_LABELS) => 3,
+        () => 2,
     };
     let all = labels.as_object().into_iter().flatten();
     let is_former = |name: &str| FORMER_LABELS.iter().any(|(former, _)| *former == name);
@@ -301,6 +304,21 @@ mod tests {
         assert_eq!(found(0, 0), (2, true, false));
         assert_eq!(found(0, 60), (32, true, true));
         assert_eq!(found(30, 0), (32, true, false));
+    }
+
+    #[test]
+    fn type_region_and_spot_are_reported_however_many_labels_a_node_has() {
+        for others in ["karpenter.k8s.aws/instance-gpu", "kubernetes.io/role"] {
+            for (spot, value) in SPOT {
+                let mut labels = json!({INSTANCE_TYPE: "g5.xlarge", PROVIDER_REGION: "eu-central-1", spot: value});
+                (0..57).for_each(|n| labels[format!("{others}-{n}")] = "x".into());
+                let node = node(&json!({"metadata": {"labels": labels}}));
+                assert_eq!(node.labels.len(), 32);
+                assert_eq!(node.labels[INSTANCE_TYPE], "g5.xlarge");
+                assert_eq!(node.labels[PROVIDER_REGION], "eu-central-1");
+                assert!(node.is_spot(), "{spot} beside {others}");
+            }
+        }
     }
 
     #[test]

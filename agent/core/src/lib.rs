@@ -35,3 +35,4 @@ pub mod facts;
 pub mod health;
 pub mod measured;
 pub mod outbox;
+pub mod prices;

@@ -61,9 +61,9 @@ pub fn usage(object: &Value) -> Option<(String, Usage)> {
     Some((name.into(), Usage { cpu, memory, watts: None }))
 }
 
-/// Reads the power of nodes from the answer of Prometheus. The query must return one series for each node, with one label that
+/// Reads a number for each node, such as its watts, from the answer of Prometheus. The query must return one series for each node, with one label that
 /// contains the name of the node, with or without a port.
-pub fn watts(answer: &Value) -> Result<BTreeMap<String, f64>, String> {
+pub fn by_node(answer: &Value) -> Result<BTreeMap<String, f64>, String> {
     if answer["status"] != "success" {
         let why = answer["error"].as_str().unwrap_or("it says neither success nor error");
         return Err(format!("it refuses the query: {why}"));
@@ -77,7 +77,7 @@ pub fn watts(answer: &Value) -> Result<BTreeMap<String, f64>, String> {
     if data["resultType"] != "vector" {
         return Err(format!("the query gives {} and not a vector", data["resultType"]));
     }
-    let mut watts = BTreeMap::new();
+    let mut values = BTreeMap::new();
     for series in data["result"].as_array().into_iter().flatten().take(NODES_MAX) {
         let labels = series["metric"].as_object().into_iter().flatten();
         let mut names =
@@ -85,16 +85,16 @@ pub fn watts(answer: &Value) -> Result<BTreeMap<String, f64>, String> {
         let (Some(name), None) = (names.next(), names.next()) else {
             let metric = &series["metric"];
             return Err(format!(
-                "a series has the labels {metric}, and one that names its node is expected: sum by (node) (…)"
+                "a series has the labels {metric}, and one that names its node is expected: aggregate `by (node)`"
             ));
         };
         let value = series["value"][1].as_str().and_then(|value| value.parse::<f64>().ok());
         // Prometheus may also return NaN and infinities.
         if let Some(value) = value.filter(|value| value.is_finite() && *value >= 0.0) {
-            watts.insert(without_port(name).into(), value);
+            values.insert(without_port(name).into(), value);
         }
     }
-    Ok(watts)
+    Ok(values)
 }
 
 /// Returns the host of `HOST`, `HOST:PORT`, `[IPV6]:PORT` or a plain IPv6 address.
@@ -159,7 +159,7 @@ mod tests {
         let data =
             json!({"resultType": "vector", "result": [{"metric": {"node": "n1"}, "value": [1.0, "5"]}]});
         let warned =
-            |warning: &str| watts(&json!({"status": "success", "data": data, "warnings": [warning]}));
+            |warning: &str| by_node(&json!({"status": "success", "data": data, "warnings": [warning]}));
         assert!(warned("remote_read: connection refused").unwrap_err().contains("connection refused"));
         assert_eq!(warned("PromQL info: metric might not be a counter").unwrap()["n1"].to_string(), "5");
     }
@@ -169,7 +169,7 @@ mod tests {
         let answer =
             |series: Value| json!({"status": "success", "data": {"resultType": "vector", "result": series}});
         let one = |metric: Value, value: &str| json!({"metric": metric, "value": [1.0, value]});
-        let found = watts(&answer(json!([
+        let found = by_node(&answer(json!([
             one(json!({"instance": "n1:9102"}), "37.5"),
             one(json!({"node_name": "n2", "__name__": "x"}), "12"),
             one(json!({"node_name": "n3"}), "NaN"),
@@ -185,7 +185,7 @@ mod tests {
             (answer(json!([one(json!({"a": "x", "b": "y"}), "1")])), "one that names its node"),
             (json!("gateway"), "neither success nor error"),
         ] {
-            assert!(watts(&answer).unwrap_err().contains(why), "{answer}");
+            assert!(by_node(&answer).unwrap_err().contains(why), "{answer}");
         }
     }
 }

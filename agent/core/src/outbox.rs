@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use qonnect_schema::Epoch;
 use qonnect_schema::api::{ComponentChanges, NodeChanges, Report, ReportedEvent};
+use qonnect_schema::documents::details::MeasuredPrices;
 use qonnect_schema::documents::offers::Offers;
 use qonnect_schema::documents::snapshot::{ComponentStatus, Node};
 use qonnect_schema::features::Features;
@@ -38,6 +39,7 @@ struct ReportedLists {
     nodes: Option<Vec<Node>>,
     components: Option<Vec<ComponentStatus>>,
     offers: Option<Arc<Offers>>,
+    prices: Option<Arc<MeasuredPrices>>,
 }
 
 impl Outbox {
@@ -54,15 +56,16 @@ impl Outbox {
         }
     }
 
-    /// Takes the leadership that a lead has named. A new leader gets the observations and offers again, as it may have been too old to
+    /// Takes the leadership that a lead has named. A new leader gets the observations, offers and prices again, as it may have been too old to
     /// store them.
     pub fn learn_epoch(&mut self, epoch: Epoch) {
         if let Some(report) = self.report.as_mut().filter(|_| epoch > self.epoch) {
             if report.details.has_observations() {
                 self.tell_all();
-            } else if report.details.offers.is_some() {
+            } else if report.details.offers.is_some() || report.details.prices.is_some() {
                 report.seq += 1;
                 (self.sent.offers, self.acknowledged.offers, self.is_acknowledged) = (None, None, false);
+                (self.sent.prices, self.acknowledged.prices) = (None, None);
             }
         }
         self.epoch = self.epoch.max(epoch);
@@ -104,12 +107,18 @@ impl Outbox {
             nodes: report.nodes.clone(),
             components: Some(report.components.clone()),
             offers: report.details.offers.clone(),
+            prices: report.details.prices.clone(),
         };
         if self.acknowledged.offers == report.details.offers {
             report.details.offers = None;
         } else {
             // This report may arrive although its answer does not.
             self.acknowledged.offers = None;
+        }
+        if self.acknowledged.prices == report.details.prices {
+            report.details.prices = None;
+        } else {
+            self.acknowledged.prices = None;
         }
         if let (Some(known), Some(nodes)) = (&self.acknowledged.nodes, &report.nodes) {
             report.node_changes = Some(NodeChanges::between(known, nodes));
@@ -128,8 +137,9 @@ impl Outbox {
         let acknowledged = last.saturating_sub(self.removed) as usize;
         self.events.drain(..acknowledged);
         self.removed = self.removed.max(last);
-        let ReportedLists { nodes, components, offers } = std::mem::take(&mut self.sent);
+        let ReportedLists { nodes, components, offers, prices } = std::mem::take(&mut self.sent);
         self.acknowledged.offers = offers;
+        self.acknowledged.prices = prices;
         self.acknowledged.nodes = nodes.or(self.acknowledged.nodes.take());
         self.acknowledged.components = components.or(self.acknowledged.components.take());
         self.is_acknowledged = self.report.as_ref().is_some_and(|report| report.seq == seq);
@@ -242,6 +252,22 @@ mod tests {
             sent.details.offers.is_some()
         };
         assert_eq!([tells("a", 1), tells("a", 1), tells("b", 1), tells("b", 2)], [true, false, true, true]);
+    }
+
+    #[test]
+    fn prices_are_told_when_they_change_and_to_each_new_leader() {
+        let mut outbox = Outbox::default();
+        let mut tells = |price: u64, term: u64| {
+            let mut report = Report::default();
+            let prices = MeasuredPrices { nodes: [("a".to_owned(), price)].into(), ..MeasuredPrices::default() };
+            report.details.prices = Some(Arc::new(prices));
+            outbox.put(report);
+            outbox.learn_epoch(Epoch { term, ..Epoch::default() });
+            let (sent, last) = outbox.to_send().unwrap();
+            outbox.arrived(sent.seq, last);
+            sent.details.prices.is_some()
+        };
+        assert_eq!([tells(1, 1), tells(1, 1), tells(2, 1), tells(2, 2)], [true, false, true, true]);
     }
 
     #[test]

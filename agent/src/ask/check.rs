@@ -17,10 +17,10 @@ use super::mesh::{is_used, mesh};
 use super::name::name;
 use super::newest::{Newest, newest};
 use crate::cluster::{Cluster, Error, ManagedKind, Right};
-use crate::config::Config;
+use crate::config::{Config, Price};
 use crate::http;
 use crate::identity::Identity;
-use crate::measuring::watts;
+use crate::measuring::{ask, reading};
 use crate::uplink::ReloadingClient;
 
 /// How long a lead may take to answer. It answers this request without waiting for anything else.
@@ -58,11 +58,24 @@ pub async fn check(config: &Config) -> bool {
         }
     }
     if let Some(power) = &config.measure.power {
-        let result = watts(power).await.map(|watts| format!("{} nodes are measured", watts.len()));
+        let result = ask(power).await.map(|watts| format!("{} nodes are measured", watts.len()));
         findings.add("power", result);
+    }
+    if let Some(price) = &config.measure.price {
+        findings.add("price", prices(price).await);
     }
     leads(config, &mut findings).await;
     findings.all_ok
+}
+
+/// Shows one price, so that a person can compare it with a bill.
+async fn prices(price: &Price) -> Result<String, String> {
+    let reading = reading(price, ask(&price.to_query()).await?);
+    let prices = reading.prices(&reading.values.keys().map(String::as_str).collect())?;
+    let example = prices.keys().next().map(|node| {
+        format!(", such as {node} with {} {} an hour", reading.values[node], price.currency)
+    });
+    Ok(format!("{} nodes have a price{}", prices.len(), example.unwrap_or_default()))
 }
 
 async fn connect(config: &Config) -> Result<(Cluster, Accounts), Error> {

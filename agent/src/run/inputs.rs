@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 use qonnect_agent_core::inventory;
+use qonnect_agent_core::prices::Reading;
 use qonnect_agent_core::state::{Lookup, Reply, Subject, Targets, WantedKeys};
 use qonnect_schema::api::ReleaseHint;
 use qonnect_schema::documents::measured::Measured;
@@ -17,7 +18,7 @@ use crate::config::Measure;
 use crate::facts::{Offered, follow_offers};
 use crate::keys;
 use crate::lookups::look_up;
-use crate::measuring::measure;
+use crate::measuring::{measure, read_prices};
 use crate::names::{Answer, resolve};
 use crate::silent::{Silence, find_silent};
 use crate::uplink::Uplink;
@@ -30,6 +31,7 @@ pub(super) struct Inputs {
     /// The agent's own namespace, whose annotations hold requests of people.
     pub(super) home: mpsc::Receiver<WatchEvent>,
     pub(super) measured: watch::Receiver<Measured>,
+    pub(super) prices: mpsc::Receiver<Result<Reading, String>>,
     pub(super) offered: watch::Receiver<Offered>,
     /// When a person last asked the leads to reconcile this cluster now.
     pub(super) reconcile: watch::Receiver<Option<Timestamp>>,
@@ -72,6 +74,10 @@ impl Inputs {
         watch("Namespace", Selection::Metadata(inventory::NAMESPACE), home_sender);
         let (offered_sender, offered) = watch::channel(Offered::default());
         tokio::spawn(follow_offers(cluster.clone(), offered_sender));
+        let (readings, prices) = mpsc::channel(1);
+        if let Some(price) = config.price.clone() {
+            tokio::spawn(read_prices(price, config.every, readings));
+        }
         let (measured_sender, measured) = watch::channel(Measured::default());
         let probes_nodes = config.reachability;
         let measuring = measure(config, cluster.clone(), uplink.clone(), measured_sender);
@@ -99,6 +105,7 @@ impl Inputs {
             facts,
             home,
             measured,
+            prices,
             offered,
             reconcile: uplink.reconcile(),
             delete_claims: uplink.delete_claims(),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
+use qonnect_agent_core::prices::{Prices, Reading};
 use qonnect_agent_core::state::{Lookup, Reply, State, Subject};
 use qonnect_schema::api::{Details, EventSeverity, Report, ReportedEvent};
 use qonnect_schema::documents::measured::Measured;
@@ -12,7 +13,7 @@ use qonnect_schema::documents::release::Mark;
 use qonnect_schema::documents::snapshot::AppliedRelease;
 use tokio::sync::watch;
 use tokio::time::Instant;
-use tracing::{debug, warn};
+use tracing::{debug, info, warn};
 
 use crate::cluster::WatchEvent;
 use crate::facts::{Facts, Offered};
@@ -31,6 +32,11 @@ pub(super) struct Reporter {
     shared: Shared,
     cluster: String,
     facts: Facts,
+    prices: Prices,
+    /// The newest answer about prices. It waits for the next report, when the nodes are known.
+    reading: Option<Result<Reading, String>>,
+    /// The last answer had no prices, and the log says so.
+    lacks_prices: bool,
     /// What the state wants to have read.
     pub(super) lookups: watch::Sender<BTreeSet<Lookup>>,
     /// A lookup has brought news since the last report.
@@ -45,12 +51,15 @@ pub(super) struct Reporter {
 }
 
 impl Reporter {
-    pub(super) fn new(uplink: Arc<Uplink>, shared: Shared, cluster: String) -> Self {
+    pub(super) fn new(uplink: Arc<Uplink>, shared: Shared, cluster: String, reads_prices: bool) -> Self {
         Self {
             uplink,
             shared,
             cluster,
             facts: Facts::default(),
+            prices: if reads_prices { Prices::default() } else { Prices::off() },
+            reading: None,
+            lacks_prices: false,
             lookups: watch::Sender::default(),
             has_replies: false,
             has_event: false,
@@ -112,6 +121,7 @@ impl Reporter {
             let kind = if notice.owner.is_namespace() { "application" } else { "component" };
             self.event(severity, notice.reason, format!("{kind}/{}", notice.owner), notice.message);
         }
+        self.update_prices();
         let report = self.current(accepted, commit, problems);
         if !has_events && self.last.as_ref() == Some(&report) {
             return;
@@ -151,6 +161,7 @@ impl Reporter {
                 measuring: self.facts.measured.is_none(),
                 offers: self.facts.offers(&state).map(Arc::new),
                 unstarted,
+                prices: self.prices.report(&self.facts.node_names()),
                 ..state.details()
             },
         }
@@ -177,6 +188,21 @@ impl Reporter {
     pub(super) fn measured(&mut self, measured: Measured) {
         self.facts.measured = Some(measured);
         self.report_within(FACTS_AFTER);
+    }
+
+    pub(super) fn priced(&mut self, reading: Result<Reading, String>) {
+        self.reading = Some(reading);
+        self.report_within(FACTS_AFTER);
+    }
+
+    fn update_prices(&mut self) {
+        let Some(reading) = self.reading.take() else { return };
+        let result = reading.and_then(|reading| self.prices.read(&reading, &self.facts.node_names()));
+        match (std::mem::replace(&mut self.lacks_prices, result.is_err()), result) {
+            (false, Err(why)) => warn!(why, "no prices are read, the last ones stay; will retry"),
+            (true, Ok(())) => info!("prices are read again"),
+            _ => {}
+        }
     }
 
     /// Reports that the cluster has no copy of the release.

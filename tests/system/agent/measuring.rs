@@ -1,10 +1,10 @@
-//! Measurements: usage from `metrics.k8s.io` behind the real aggregator, power from a real Prometheus, and round trips.
+//! Measurements: usage from `metrics.k8s.io` behind the real aggregator, power and prices from a real Prometheus, and round trips.
 
 use std::net::SocketAddr;
 use std::path::Path;
 use std::process::Command;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::routing::get;
@@ -13,6 +13,7 @@ use axum_server::tls_rustls::RustlsConfig;
 use k8s_openapi::api::core::v1::Service;
 use kube::api::{Api, DynamicObject, Patch, PatchParams};
 use kube::core::{ApiResource, GroupVersionKind};
+use qonnect_schema::documents::details::MeasuredPrices;
 use qonnect_schema::documents::measured::Usage;
 use qonnect_schema::units::{Bytes, Cpu, Latency};
 use qonnect_tests::control_plane::ControlPlane;
@@ -26,6 +27,9 @@ use serde_json::{Value, json};
 use super::world::{PATIENCE, World};
 
 const GROUP: &str = "/apis/metrics.k8s.io/v1beta1";
+const KEPLER: &str = "# TYPE kepler_node_cpu_watts gauge\n\
+                      kepler_node_cpu_watts{node_name=\"worker\",zone=\"package\"} 30\n\
+                      kepler_node_cpu_watts{node_name=\"worker\",zone=\"dram\"} 7.5\n";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn usage_power_and_round_trips_are_reported_when_they_change() {
@@ -33,7 +37,7 @@ async fn usage_power_and_round_trips_are_reported_when_they_change() {
     let nodes = vec![NodeSpec::new("worker", "4", "4Gi")];
     let _kubelets = Kubelets::start(&plane.kubeconfig_path(), nodes).await;
     let mut world = World::start(plane).await;
-    let (mut prometheus, place) = prometheus(&world).await;
+    let (mut prometheus, place) = prometheus(&world, || KEPLER.into()).await;
     let far = Proxy::start(world.lead.address).await;
     far.set(Fault::Latency(Duration::from_millis(5)));
     world.lead.neighbours(&[("near", far.address.to_string()), ("gone", "no-such-host.invalid:443".into())]);
@@ -75,6 +79,73 @@ async fn usage_power_and_round_trips_are_reported_when_they_change() {
     told(&world, "no power", |usage| usage.watts.is_none()).await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn prices_of_opencost_are_reported_and_stay_while_there_are_none() {
+    let plane = ControlPlane::start_api("agent-prices").await;
+    let nodes = vec![NodeSpec::new("worker", "4", "4Gi")];
+    let _kubelets = Kubelets::start(&plane.kubeconfig_path(), nodes).await;
+    let mut world = World::start(plane).await;
+    let price = Arc::new(Mutex::new("0.23"));
+    let shown = price.clone();
+    let (_prometheus, place) = prometheus(&world, move || opencost(&shown.lock().unwrap())).await;
+    world.configure(|config| {
+        config["measure"] = json!({"every": "1s", "price": {"url": format!("http://{place}")}});
+    });
+    world.start_agent();
+
+    // The node `gone` has a series, but does not exist.
+    let first = priced(&world, &[("worker", 230_000)]).await;
+    assert_eq!(first.currency, "USD");
+    let (_, checked) = world.ask("check");
+    assert!(checked.contains("ok       price: 2 nodes have a price, such as gone with 0.23 USD"), "{checked}");
+
+    // Prometheus may have been late at the start, which the log has said as well.
+    let warnings = || {
+        let log = std::fs::read_to_string(world.path("agent.log")).unwrap();
+        log.matches("no prices are read").count()
+    };
+    let before = warnings();
+    *price.lock().unwrap() = "NaN";
+    wait_for("a warning", PATIENCE, async || (warnings() > before).then_some(()).ok_or(world.agent_log())).await;
+    *price.lock().unwrap() = "0.08";
+    let second = priced(&world, &[("worker", 80_000)]).await;
+    assert_eq!(warnings(), before + 1);
+    assert_eq!(all_prices(&world), [first, second], "nothing else was reported, before or between");
+
+    // Without the setting, the leads forget the prices.
+    world.stop_agent();
+    world.configure(|config| config["measure"] = json!({}));
+    world.start_agent();
+    priced(&world, &[]).await;
+}
+
+/// Returns a page with the series of OpenCost for two nodes.
+fn opencost(price: &str) -> String {
+    let series = |node: &str| {
+        let labels = format!(r#"arch="amd64",instance="{node}",instance_type="m6i.xlarge",node="{node}",region="eu-central-1""#);
+        format!("node_total_hourly_cost{{{labels}}} {price}\n")
+    };
+    format!("# TYPE node_total_hourly_cost gauge\n{}{}", series("worker"), series("gone"))
+}
+
+/// Returns the prices in all reports, without repetitions.
+fn all_prices(world: &World) -> Vec<Arc<MeasuredPrices>> {
+    let mut all: Vec<_> = world.lead.all(|report| report.details.prices.clone()).into_iter().flatten().collect();
+    all.dedup();
+    all
+}
+
+/// Waits until these prices were reported last.
+async fn priced(world: &World, wanted: &[(&str, u64)]) -> Arc<MeasuredPrices> {
+    world
+        .reported("prices", |_| {
+            let last = all_prices(world).pop().ok_or("none")?;
+            let fits = last.nodes.iter().map(|(node, price)| (node.as_str(), *price)).eq(wanted.iter().copied());
+            if fits { Ok(last) } else { Err(format!("{last:?}")) }
+        })
+        .await
+}
+
 /// Waits until the reported usage of the node meets a condition.
 async fn told(world: &World, what: &str, fits: impl Fn(&Usage) -> bool) -> Usage {
     world
@@ -85,17 +156,14 @@ async fn told(world: &World, what: &str, fits: impl Fn(&Usage) -> bool) -> Usage
         .await
 }
 
-/// Starts a Prometheus that collects from an exporter with the metric names of Kepler.
-async fn prometheus(world: &World) -> (Process, SocketAddr) {
+/// Starts a Prometheus that collects a page from an exporter.
+async fn prometheus(world: &World, page: impl Fn() -> String + Clone + Send + Sync + 'static) -> (Process, SocketAddr) {
     let exporter = tokio::net::TcpListener::bind(("127.0.0.1", 0)).await.unwrap();
     let target = exporter.local_addr().unwrap();
-    let page = "# TYPE kepler_node_cpu_watts gauge\n\
-                kepler_node_cpu_watts{node_name=\"worker\",zone=\"package\"} 30\n\
-                kepler_node_cpu_watts{node_name=\"worker\",zone=\"dram\"} 7.5\n";
-    let router = Router::new().route("/metrics", get(async move || page));
+    let router = Router::new().route("/metrics", get(move || std::future::ready(page())));
     tokio::spawn(async move { axum::serve(exporter, router).await.unwrap() });
     let configuration = format!(
-        "scrape_configs:\n- job_name: kepler\n  scrape_interval: 1s\n  static_configs: [{{targets: ['{target}']}}]\n"
+        "scrape_configs:\n- job_name: exporter\n  scrape_interval: 1s\n  static_configs: [{{targets: ['{target}']}}]\n"
     );
     let file = world.path("prometheus.yaml");
     std::fs::write(&file, configuration).unwrap();
