@@ -9,7 +9,7 @@ use super::application::{self, Read};
 use super::findings::Findings;
 use super::fleet::{self, Declared};
 use super::sources::{Sources, below};
-use super::{claims, quotas};
+use super::{claims, quotas, signals};
 use crate::diagnostic::Diagnostic;
 use crate::layout::APPLICATIONS;
 use crate::revision::hosts::WIDE_HOST;
@@ -66,6 +66,7 @@ impl Checker {
         let mut findings = Findings::default();
         let sources = Sources::of(tree, &mut findings);
         let fleet = fleet::read(&sources, &mut findings);
+        signals::check(&fleet, &mut findings);
         self.forget_what_changed(tree, &fleet);
         let mut applications = BTreeMap::new();
         for (name, entry) in &sources.applications {

@@ -1,15 +1,14 @@
-//! Checks `fleet.yaml`, `clusters/` and `signals/`. An error in them refuses the whole revision.
+//! Reads and checks `fleet.yaml`, `clusters/` and `signals/`. An error in them refuses the whole revision.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::findings::{Findings, Origin};
 use super::sources::Sources;
 use super::words::{did_you_mean, quoted};
-use super::{document, kinds, tenant_documents};
+use super::{document, kinds, rates, tenant_documents};
 use crate::documents::cluster::{ADDED_MAX, Growth};
 use crate::documents::fleet::{Connectivity, KubernetesVersions};
 use crate::documents::maintenance::Maintenance;
-use crate::documents::signals::Egress;
 use crate::json_schema::Kind;
 use crate::pointer::escape;
 use crate::{Cluster, Fleet, FleetSpec, Signals, Tenant, layout};
@@ -39,6 +38,7 @@ pub(super) fn read(sources: &Sources<'_>, findings: &mut Findings) -> Declared {
         let origin = Origin::document(layout::FLEET, None);
         if let Some(fleet) = document::read::<Fleet>(Kind::Fleet, entry, origin, findings) {
             check_fleet(&fleet.spec, origin, findings);
+            rates::check_fleet(&fleet.spec, origin, findings);
             kinds::check(&fleet.spec.kinds, origin, findings);
             declared.spec = fleet.spec;
         }
@@ -67,9 +67,6 @@ pub(super) fn read(sources: &Sources<'_>, findings: &mut Findings) -> Declared {
     declared.complete = !findings.errors().any(|error| error.application.is_none());
     for (name, cluster) in &declared.clusters {
         check_cluster(cluster, &declared, Origin::document(&format!("clusters/{name}.yaml"), None), findings);
-    }
-    for (path, signals) in &declared.signals {
-        check_signals(signals, &declared, Origin::document(path, None), findings);
     }
     declared
 }
@@ -243,6 +240,7 @@ fn check_cluster(cluster: &Cluster, declared: &Declared, origin: Origin<'_>, fin
             .error(origin, "empty", "/spec/tier", "must not be empty")
             .help("write a tier, such as `cloud`, `fog` or `edge`");
     }
+    rates::check_cluster(spec, declared.complete.then_some(&declared.spec), origin, findings);
     if let Some(relay) = &spec.relay {
         check_relay(cluster, relay, declared, origin, findings);
     }
@@ -310,56 +308,5 @@ fn check_relay(
         findings
             .warning(origin, "no-effect", AT, "has no effect without encrypted calls")
             .help("write `connectivity: tls` in `fleet.yaml`, or remove `relay`");
-    }
-}
-
-fn check_signals(signals: &Signals, declared: &Declared, origin: Origin<'_>, findings: &mut Findings) {
-    let spec = &signals.spec;
-    if spec.valid_until.is_some_and(|end| end <= spec.time) {
-        findings.error(origin, "out-of-range", "/spec/validUntil", "it ends before its `time`");
-    }
-    let of_clusters = [
-        ("prices", spec.prices.iter().map(|price| &price.cluster).collect::<Vec<_>>()),
-        ("powerModels", spec.power_models.iter().map(|model| &model.cluster).collect()),
-        ("pue", spec.pue.iter().map(|pue| &pue.cluster).collect()),
-    ];
-    for (field, names) in of_clusters {
-        let mut seen = BTreeSet::new();
-        for (index, name) in names.into_iter().enumerate() {
-            let pointer = format!("/spec/{field}/{index}/cluster");
-            if !seen.insert(name) {
-                let message = format!("a second entry for {}", quoted(name));
-                findings.error(origin, "duplicate-name", &pointer, message);
-            }
-            declared.expect_cluster(name, origin, pointer, findings);
-        }
-    }
-    for (index, intensity) in spec.grid_intensity.iter().enumerate() {
-        let pointer = format!("/spec/gridIntensity/{index}/region");
-        declared.expect_region(&intensity.region, origin, pointer, findings);
-    }
-    for (index, model) in spec.power_models.iter().enumerate() {
-        if model.max_watts < model.idle_watts {
-            let message =
-                format!("{} is less than `idleWatts`, which is {}", model.max_watts, model.idle_watts);
-            findings.error(origin, "out-of-range", format!("/spec/powerModels/{index}/maxWatts"), message);
-        }
-    }
-    let regions = declared.regions();
-    let known: BTreeSet<&str> = declared.clusters.keys().map(String::as_str).chain(regions).collect();
-    for (index, trip) in spec.round_trips.iter().enumerate() {
-        for (end, name) in trip.between.iter().enumerate() {
-            let pointer = format!("/spec/roundTrips/{index}/between/{end}");
-            declared.expect_known("name", name, &known, origin, pointer, findings);
-        }
-    }
-    let mut seen = BTreeSet::new();
-    for (index, Egress { from, .. }) in spec.egress.iter().enumerate() {
-        let pointer = format!("/spec/egress/{index}/from");
-        if !seen.insert(from) {
-            let message = format!("a second entry for {}", quoted(from));
-            findings.error(origin, "duplicate-name", &pointer, message);
-        }
-        declared.expect_known("name", from, &known, origin, pointer, findings);
     }
 }

@@ -9,6 +9,7 @@ use jsonschema::{ValidationError, Validator};
 use serde_json::Value;
 
 use super::findings::{Findings, Origin};
+use super::rates::is_code;
 use super::repair::{self, Repaired};
 use super::rewrite;
 use super::words::{did_you_mean, excerpt, list, nearest, quoted};
@@ -190,7 +191,10 @@ fn explain(error: &ValidationError<'_>, around: &Value, schema: &Value) -> Optio
         ValidationErrorKind::Enum { options } => {
             let options: Vec<&str> =
                 options.as_array().into_iter().flatten().filter_map(Value::as_str).collect();
-            one_of(value, &options)
+            match error.instance_path().as_str() {
+                "/spec/catalog/edition" => unknown_edition(&shown, &options),
+                _ => one_of(value, &options),
+            }
         }
         ValidationErrorKind::Constant { expected_value } => {
             one_of(value, &[expected_value.as_str().unwrap_or_default()])
@@ -224,6 +228,12 @@ fn explain(error: &ValidationError<'_>, around: &Value, schema: &Value) -> Optio
         }
         // The violated format of a unit explains the same better.
         ValidationErrorKind::Pattern { .. } if is_formatted(around) => return None,
+        ValidationErrorKind::Pattern { .. } if error.instance_path().as_str() == "/spec/country" => {
+            wrong_code(value, "country", 2, "ISO 3166, such as `DE` or `US-CA`")
+        }
+        ValidationErrorKind::Pattern { .. } if CURRENCIES.contains(&error.instance_path().as_str()) => {
+            wrong_code(value, "currency", 3, "ISO 4217, such as `EUR`")
+        }
         ValidationErrorKind::Pattern { pattern } => {
             let explanation = Explanation::new(
                 "invalid-value",
@@ -262,6 +272,24 @@ fn one_of(value: &Value, options: &[&str]) -> Explanation {
     let near = value.as_str().and_then(|text| did_you_mean(text, options.iter().copied()));
     Explanation::new("unknown-value", format!("{} is not allowed here", excerpt(value)))
         .help(near.unwrap_or_else(|| format!("expected one of {}", list(options))))
+}
+
+/// The fields with the code of a currency.
+const CURRENCIES: [&str; 2] = ["/spec/currency", "/spec/catalog/currency"];
+
+fn wrong_code(value: &Value, what: &str, letters: usize, standard: &str) -> Explanation {
+    let text = value.as_str().unwrap_or_default().to_ascii_uppercase();
+    let help = match is_code(&text, letters) {
+        true => format!("write `{text}`"),
+        false => format!("write its code of {standard}"),
+    };
+    Explanation::new("invalid-value", format!("{} is not the code of a {what}", excerpt(value))).help(help)
+}
+
+/// Suggests no similar edition: that would silently choose other figures.
+fn unknown_edition(shown: &str, editions: &[&str]) -> Explanation {
+    Explanation::new("unknown-value", format!("this version of QONNECT has no edition {shown} of the catalog"))
+        .help(format!("upgrade `qonnect` and all leads, or write one of {}", list(editions)))
 }
 
 /// Returns the description of a property, or else that of its type.

@@ -17,6 +17,7 @@ mod kinds;
 mod kubernetes;
 mod neighbours;
 mod published;
+mod rates;
 mod saved;
 mod secrets;
 mod tenants;
