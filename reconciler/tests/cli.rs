@@ -28,3 +28,19 @@ fn the_help_groups_commands_by_task() {
     assert_eq!(help.matches(" Commands:").count(), 7, "a group begins at the name of its first command");
     assert_eq!(group_of("man"), None);
 }
+
+#[test]
+fn the_rates_of_a_checkout_are_listed_without_a_lead() {
+    let folder = tempfile::tempdir().unwrap();
+    let header = "apiVersion: qonnect.io/v1alpha1";
+    let node = "{name: node, cpu: 4, memory: 8Gi, price: 0.2}";
+    let fleet = format!("{header}\nkind: Fleet\nmetadata: {{name: fleet}}\nspec: {{currency: EUR}}\n");
+    let home = format!("{header}\nkind: Cluster\nmetadata: {{name: home}}\nspec: {{tier: edge, nodes: [{node}]}}\n");
+    std::fs::create_dir(folder.path().join("clusters")).unwrap();
+    std::fs::write(folder.path().join("fleet.yaml"), fleet).unwrap();
+    std::fs::write(folder.path().join("clusters/home.yaml"), home).unwrap();
+    let output = qonnect(&["plan", "--rates", folder.path().to_str().unwrap()]);
+    assert!(output.status.success(), "{output:?}");
+    let text = String::from_utf8(output.stdout).unwrap();
+    assert!(text.contains("0.2 EUR/h (146.00/month)"), "{text}");
+}

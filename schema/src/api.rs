@@ -15,10 +15,11 @@
 //! | the same with `?watch=true` | | one [`List`] per line: the first at once, then one after each change |
 //! | the same with `?since=` | | [`Update`]: everything at first, then what has changed since the `next` of an earlier answer. With `watch=true`, one a line |
 //! | `GET /totals`, `/samples` | | [`List`] of [`TotalView`], [`Sample`]: cost, energy and carbon, now and at earlier moments |
+//! | `GET /rates` | | [`List`] of [`RateView`]: the prices, watts and intensities that plans use |
 //! | `GET /applications/{name}` | | [`ApplicationDetails`] |
 //! | `GET /what-if?change=` | | what a plan would change if clusters or prices were different |
 //! | `GET /snapshot` | | [`crate::Snapshot`] |
-//! | `GET /explain/{application}` | | [`crate::Placement`] with current scores |
+//! | `GET /explain/{application}` | | [`Explanation`]: a [`crate::Placement`] with current scores |
 //! | any of these `GET` with `?consistency=linearizable` | | includes every write that any lead acknowledged before |
 //! | `GET /leads` | | [`List`] of [`LeadView`] |
 //! | `PUT /leads/{name}` | [`LeadAddress`] | 204, once the lead votes |
@@ -59,8 +60,10 @@ mod application;
 mod changes;
 mod enrolment;
 mod events;
+mod explanation;
 mod folder;
 mod left;
+mod rates;
 mod revocation;
 mod totals;
 mod update;
@@ -72,8 +75,10 @@ pub use enrolment::{
     AgentDefaults, Authority, Invitation, Invite, ProxyCertificate, SignedCertificate, SigningRequest,
 };
 pub use events::{Event, EventSeverity, ReportedEvent};
+pub use explanation::{Explanation, Tradeoff};
 pub use folder::ReleaseFolder;
 pub use left::{DeleteClaims, LeftClaim};
+pub use rates::{RateKind, RateView, Trust};
 pub use revocation::{Revocation, Revoke};
 pub use totals::{Part, PerHour, Sample, TotalView};
 pub use update::{Item, Update};

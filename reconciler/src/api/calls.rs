@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::{Path, State};
+use jiff::Timestamp;
 use qonnect_core::placement;
 use qonnect_schema::api::ApplicationDetails;
 
@@ -21,7 +22,7 @@ pub(super) async fn application(
     let findings = newest.iter().flat_map(|record| &record.findings);
     let findings = findings.filter(|finding| finding.application.as_ref() == Some(&name)).cloned().collect();
     let application = name.clone();
-    let calls = move || placement::calls(&revision, &knowledge.snapshot(), &application);
+    let calls = move || placement::calls(&revision, &knowledge.snapshot_at(Timestamp::now()), &application);
     match in_background(calls).await? {
         Some(components) => Ok(Json(ApplicationDetails { name, components, findings })),
         None => Err(HttpProblem::not_found(format!(

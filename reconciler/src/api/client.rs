@@ -11,8 +11,8 @@ use qonnect_net::loopback::keeps_secrets;
 use qonnect_net::proxy::ProxyFallback;
 use qonnect_net::response::root_cause;
 use qonnect_schema::api::{
-    AddressView, ApplicationView, ClusterView, Decision, DeleteClaims, Event, Invitation, Invite, Item,
-    LeadAddress, LeadRole, LeadView, LeftClaim, List, NodeView, PlacementView, Problem, Recovered, Recovery,
+    AddressView, ApplicationView, ClusterView, Decision, DeleteClaims, Event, Explanation, Invitation, Invite, Item,
+    LeadAddress, LeadRole, LeadView, LeftClaim, List, NodeView, PlacementView, Problem, RateView, Recovered, Recovery,
     RevisionRecord, Revocation, Revoke, Sample, StateHash, TotalView,
 };
 use qonnect_schema::documents::snapshot::Brake;
@@ -100,6 +100,7 @@ listed! {
     Revocation => "revocations",
     LeadView => "leads",
     TotalView => "totals",
+    RateView => "rates",
     Sample => "samples",
 }
 
@@ -187,13 +188,19 @@ impl Client {
     }
 
     pub async fn explain(&self, application: &str) -> Result<Placement, Error> {
+        Ok(self.explanation(application, "").await?.placement)
+    }
+
+    /// Returns the same as [`Self::explain`], with the currency and with what the weights pay.
+    pub async fn explain_in_money(&self, application: &str) -> Result<Explanation, Error> {
         self.explanation(application, "").await
     }
 
-    async fn explanation(&self, application: &str, query: &str) -> Result<Placement, Error> {
-        let mut placement: Placement = self.get(&format!("/v1alpha1/explain/{application}{query}")).await?;
-        placement.spec.components.values_mut().for_each(|one| *one = v1::read_filters(std::mem::take(one)));
-        Ok(placement)
+    async fn explanation(&self, application: &str, query: &str) -> Result<Explanation, Error> {
+        let mut explained: Explanation = self.get(&format!("/v1alpha1/explain/{application}{query}")).await?;
+        let components = explained.placement.spec.components.values_mut();
+        components.for_each(|one| *one = v1::read_filters(std::mem::take(one)));
+        Ok(explained)
     }
 
     /// Explains an application as if none of its components were pinned.
@@ -201,7 +208,7 @@ impl Client {
     /// A lead of version 1 does not support that, and explains the application with its pins.
     pub async fn explain_unpinned(&self, application: &str) -> Result<Placement, Error> {
         match self.explanation(application, "?unpinned=true").await {
-            Ok(placement) => Ok(placement),
+            Ok(explained) => Ok(explained.placement),
             Err(_) => self.explain(application).await,
         }
     }

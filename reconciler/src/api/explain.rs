@@ -2,20 +2,25 @@
 
 use std::sync::Arc;
 
+use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use jiff::Timestamp;
 use qonnect_core::knowledge::Knowledge;
 use qonnect_core::placement::{self, ApplicationPlan};
+use qonnect_core::rates;
+use qonnect_schema::api::Explanation;
 use qonnect_schema::documents::placement::Move;
 use qonnect_schema::features::Feature;
-use qonnect_schema::formats::v1;
+use qonnect_schema::formats::{Format, v1};
 use qonnect_schema::revision::Revision;
 use qonnect_schema::{Placement, PlacementSpec};
 use serde::Deserialize;
 
 use super::consistency::Consistency;
-use super::explanations::Input;
-use super::negotiation::{Caller, Reply};
+use super::explanations::{Input, Planned};
+use super::negotiation::Caller;
 use super::problem::{HttpProblem, Query};
 use super::shared::Shared;
 
@@ -33,7 +38,7 @@ pub(super) async fn explain(
     caller: Caller,
     Path(application): Path<String>,
     Query(ExplainQuery { consistency, unpinned }): Query<ExplainQuery>,
-) -> Reply<Placement> {
+) -> Result<Response, HttpProblem> {
     shared.catch_up(consistency).await?;
     let revision = shared.require_revision()?;
     let knowledge = shared.knowledge();
@@ -47,26 +52,35 @@ pub(super) async fn explain(
         return Err(unknown());
     }
     let input = Input { commit: revision.commit.clone(), index: knowledge.index };
-    let cell = shared.explanations.cell(input, (application.clone(), unpinned));
+    let now = Timestamp::now();
+    let cell = shared.explanations.cell(input, (application.clone(), unpinned), now);
     let planned = cell.get_or_try_init(|| {
         let (revision, knowledge, name) = (revision.clone(), knowledge.clone(), application.clone());
         tokio::task::spawn_blocking(move || match unpinned {
-            true => plan_running(&without_pins(&revision, &name), &knowledge, &name),
-            false => plan_running(&revision, &knowledge, &name),
+            true => plan_running(&without_pins(&revision, &name), &knowledge, &name, now),
+            false => plan_running(&revision, &knowledge, &name, now),
         })
     });
     let failed = |_| HttpProblem::new(StatusCode::INTERNAL_SERVER_ERROR, "PlanFailed", "planning failed");
-    let mut planned = planned.await.map_err(failed)?.clone().ok_or_else(unknown)?;
+    let mut planned = planned.await.map_err(failed)?.plan.clone().ok_or_else(unknown)?;
     if !caller.0.has(Feature::Filters) {
         planned.components.values_mut().for_each(|one| *one = v1::write_filters(std::mem::take(one)));
     }
-    Ok(caller.json(answer(&revision, &knowledge, application, planned)))
+    let tradeoff = placement::tradeoff(&revision, &application);
+    let currency = revision.fleet.currency().map(str::to_owned);
+    let placement = answer(&revision, &knowledge, application, planned);
+    Ok(match caller.format() {
+        Format::V1 => caller.json(placement).into_response(),
+        Format::Open => Json(Explanation { placement, currency, tradeoff }).into_response(),
+    })
 }
 
 /// Plans an application, with each component where it runs.
-fn plan_running(revision: &Revision, knowledge: &Knowledge, name: &str) -> Option<ApplicationPlan> {
+fn plan_running(revision: &Revision, knowledge: &Knowledge, name: &str, now: Timestamp) -> Planned {
     let runs_on = |component: &str| knowledge.running(name, component).cluster;
-    placement::explain_running(revision, &knowledge.snapshot(), name, runs_on)
+    let snapshot = knowledge.snapshot_at(now);
+    let plan = placement::explain_running(revision, &snapshot, name, runs_on);
+    Planned { plan, ends: rates::next_change(revision, &snapshot) }
 }
 
 fn answer(
@@ -115,7 +129,6 @@ fn without_pins(revision: &Revision, application: &str) -> Revision {
 mod tests {
     use std::collections::BTreeMap;
 
-    use jiff::Timestamp;
     use qonnect_schema::documents::placement::{ComponentPlacement, MovePhase};
     use qonnect_schema::documents::snapshot::{ClusterState, ClusterStatus};
     use qonnect_schema::revision::ApplicationSource;
@@ -160,7 +173,7 @@ mod tests {
 
     /// Checks that both lists have the component at the same place, and returns its explanation.
     fn agree(revision: &Revision, knowledge: &Knowledge) -> ComponentPlacement {
-        let planned = plan_running(revision, knowledge, "shop").unwrap();
+        let planned = plan_running(revision, knowledge, "shop", knowledge.now).plan.unwrap();
         let mut explained = answer(revision, knowledge, "shop".into(), planned).spec.components;
         let explained = explained.remove("web").unwrap();
         if let Some(listed) = views::placements(knowledge, Some(revision)).pop() {

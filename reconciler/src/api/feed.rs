@@ -7,6 +7,8 @@ use std::time::{Duration, Instant};
 use axum::http::StatusCode;
 use jiff::Timestamp;
 use qonnect_core::knowledge::Knowledge;
+use qonnect_core::rates;
+use qonnect_schema::SnapshotSpec;
 use qonnect_schema::api::{Item, List, Update};
 use qonnect_schema::formats::Format;
 use qonnect_schema::revision::Revision;
@@ -33,15 +35,37 @@ const KEYS_MAX: usize = 100_000;
 /// How many forms of one list are kept. More readers who ask in ways of their own get theirs rendered again.
 const RENDERED_MAX: usize = 16;
 
+/// The longest wait for a rate to change. Timers do not follow a clock that is set, so the clock is read again after this time.
+const WAIT_MAX: Duration = Duration::from_secs(60);
+
 /// The beginning of all JSON that is rendered here.
 const INDEX: &str = "{\"index\":0";
 
 /// A function that makes a list from the Knowledge Base and the revision in effect.
 pub(super) type View<T> = fn(&Knowledge, Option<&Revision>) -> Vec<T>;
 
+/// A function that makes a list from the rates at the time of a snapshot.
+pub(super) type RatedView<T> = fn(&Revision, &SnapshotSpec) -> Vec<T>;
+
+/// How a list is made.
+pub(super) enum Source<T> {
+    /// It changes only with the Knowledge Base and the revision.
+    State(View<T>),
+    /// It also changes when a signal or feed begins, steps or ends.
+    Rates(RatedView<T>),
+}
+
+impl<T> Clone for Source<T> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<T> Copy for Source<T> {}
+
 /// A list with its newest changes.
 pub(super) struct Feed<T> {
-    view: View<T>,
+    source: Source<T>,
     /// Distinguishes the updates of this feed from those of other leads, and of this one before a restart.
     id: String,
     newest: Mutex<Option<Arc<Version<T>>>>,
@@ -54,6 +78,8 @@ pub(super) struct Version<T> {
     made: Instant,
     /// The time that it took.
     took: Duration,
+    /// When time alone changes the list.
+    ends: Option<Timestamp>,
     knowledge: Arc<Knowledge>,
     revision: Option<Arc<Revision>>,
     content: Arc<Content<T>>,
@@ -91,9 +117,9 @@ pub(super) enum Reads {
 }
 
 impl<T: Item + JsonSchema + Serialize + PartialEq + Send + Sync + 'static> Feed<T> {
-    pub(super) fn new(view: View<T>) -> Self {
+    pub(super) fn new(source: Source<T>) -> Self {
         let id = format!("{:x}", Timestamp::now().as_nanosecond());
-        Self { view, id, newest: Mutex::default(), turn: Mutex::default() }
+        Self { source, id, newest: Mutex::default(), turn: Mutex::default() }
     }
 
     /// Returns the list as it is now. With `keep`, it is there for the next reader, too.
@@ -105,18 +131,26 @@ impl<T: Item + JsonSchema + Serialize + PartialEq + Send + Sync + 'static> Feed<
         if let Some(known) = &*newest
             && Arc::ptr_eq(&known.knowledge, &knowledge)
             && known.revision.as_ref().map(Arc::as_ptr) == revision.as_ref().map(Arc::as_ptr)
+            && known.ends.is_none_or(|ends| Timestamp::now() < ends)
         {
             return Ok(known.clone());
         }
-        let (view, feed) = (self.view, self.id.clone());
+        let (source, feed) = (self.source, self.id.clone());
         let before = newest.as_ref().map(|version| version.content.clone());
         let make = move || {
-            let items = view(&knowledge, revision.as_deref());
+            let (items, ends) = match (source, revision.as_deref()) {
+                (Source::State(view), revision) => (view(&knowledge, revision), None),
+                (Source::Rates(_), None) => (Vec::new(), None),
+                (Source::Rates(view), Some(revision)) => {
+                    let snapshot = knowledge.snapshot_at(Timestamp::now());
+                    (view(revision, &snapshot), rates::next_change(revision, &snapshot))
+                }
+            };
             let content = match before {
                 Some(before) if before.items == items => before,
                 before => Arc::new(Content::after(before.as_deref(), feed, items)),
             };
-            Version { made, took: made.elapsed(), knowledge, revision, content }
+            Version { made, took: made.elapsed(), ends, knowledge, revision, content }
         };
         let version = Arc::new(in_background(make).await?);
         if keep || newest.is_some() {
@@ -151,6 +185,13 @@ impl<T: Item + JsonSchema + Serialize + PartialEq + Send + Sync + 'static> Versi
     /// Returns the number of the last update in this list. It grows with each change.
     pub(super) fn number(&self) -> u64 {
         self.content.number
+    }
+
+    /// Waits until time alone may have changed the list. For most lists that is never.
+    pub(super) async fn may_have_ended(&self) {
+        let Some(ends) = self.ends else { return std::future::pending().await };
+        let left = Duration::try_from(ends.duration_since(Timestamp::now())).unwrap_or_default();
+        tokio::time::sleep(left.min(WAIT_MAX)).await;
     }
 
     /// Returns the list or the update as a line of JSON.

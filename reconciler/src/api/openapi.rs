@@ -16,7 +16,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::access::{Access, Audience};
-use super::feed::{Feed, View};
+use super::feed::{Feed, RatedView, Source, View};
 use super::problem::{HttpProblem, Query};
 use super::readers::{self, ListQuery, Lists};
 use super::shared::Shared;
@@ -153,6 +153,26 @@ impl Routes {
         view: View<T>,
         short: View<T>,
     ) {
+        self.add_list(path, summary, Source::State(view), Source::State(short));
+    }
+
+    /// Does the same for a list that rests on rates, and so also changes with the clock.
+    pub(super) fn rated_list<T: JsonSchema + Item + Serialize + PartialEq + Send + Sync + 'static>(
+        &mut self,
+        path: &'static str,
+        summary: &'static str,
+        view: RatedView<T>,
+    ) {
+        self.add_list(path, summary, Source::Rates(view), Source::Rates(view));
+    }
+
+    fn add_list<T: JsonSchema + Item + Serialize + PartialEq + Send + Sync + 'static>(
+        &mut self,
+        path: &'static str,
+        summary: &'static str,
+        whole: Source<T>,
+        updates: Source<T>,
+    ) {
         let response: Schema =
             |schemas| json!({"anyOf": [reference::<List<T>>(schemas), reference::<Update<T>>(schemas)]});
         let query = &[
@@ -165,7 +185,7 @@ impl Routes {
             CONSISTENCY,
         ];
         let operation = Operation { response: Some(response), query, ..Operation::new("get", path, summary) };
-        let lists = Arc::new(Lists { whole: Feed::new(view), updates: Feed::new(short) });
+        let lists = Arc::new(Lists { whole: Feed::new(whole), updates: Feed::new(updates) });
         let route =
             move |State(shared): State<Arc<Shared>>, headers: HeaderMap, Query(query): Query<ListQuery>| {
                 let lists = lists.clone();

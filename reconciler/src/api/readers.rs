@@ -10,6 +10,7 @@ use axum::http::header::{CONTENT_ENCODING, CONTENT_TYPE, VARY};
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::{IntoResponse, Response};
 use futures::{StreamExt as _, stream};
+use jiff::Timestamp;
 use qonnect_core::lead::lacks_spec_branch;
 use qonnect_schema::Snapshot;
 use qonnect_schema::api::Item;
@@ -111,6 +112,7 @@ fn watch<T: Item + JsonSchema + Serialize + PartialEq + Send + Sync + 'static>(
                 let changed = tokio::select! {
                     changed = feeds.0.changed() => changed,
                     changed = feeds.1.changed() => changed,
+                    () = version.may_have_ended() => Ok(()),
                 };
                 changed.ok()?;
             }
@@ -126,7 +128,7 @@ pub(super) async fn snapshot(
     Query(ConsistencyQuery { consistency }): Query<ConsistencyQuery>,
 ) -> Reply<Snapshot> {
     shared.catch_up(consistency).await?;
-    Ok(caller.json(Snapshot::new("knowledge", shared.knowledge().snapshot())))
+    Ok(caller.json(Snapshot::new("knowledge", shared.knowledge().snapshot_at(Timestamp::now()))))
 }
 
 pub(super) async fn healthz() -> &'static str {

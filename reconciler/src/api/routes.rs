@@ -8,12 +8,13 @@ use axum::middleware::{Next, from_fn_with_state, map_response};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{delete, get, post, put};
 use axum::{Json, Router};
+use qonnect_core::placement;
+use qonnect_schema::Snapshot;
 use qonnect_schema::api::{
-    ApplicationDetails, Authority, DeleteClaims, Grant, Heartbeat, Invitation, Invite, LeadAddress, LeadView,
+    ApplicationDetails, Authority, DeleteClaims, Explanation, Grant, Heartbeat, Invitation, Invite, LeadAddress, LeadView,
     List, Neighbours, ProxyCertificate, Recovered, Recovery, Registration, ReleaseFolder, Report, Revoke,
     SignedCertificate, SigningRequest,
 };
-use qonnect_schema::{Placement, Snapshot};
 use serde_json::Value;
 use tower_http::catch_panic::CatchPanicLayer;
 
@@ -113,10 +114,15 @@ fn reader_routes(routes: &mut Routes) {
         views::placements,
         views::short_placements,
     );
-    routes.list(
+    routes.rated_list(
         "/v1alpha1/totals",
         "What the fleet, each tier, region and application cost, use and emit in an hour.",
-        views::totals,
+        placement::totals,
+    );
+    routes.rated_list(
+        "/v1alpha1/rates",
+        "The prices, watts and carbon intensities that plans use, each with its source.",
+        placement::rates,
     );
     routes.list(
         "/v1alpha1/samples",
@@ -160,7 +166,7 @@ fn reader_routes(routes: &mut Routes) {
     );
     let query =
         &[("change", "string", "A change, such as `drain cluster=fog-1`. The parameter can be repeated.")];
-    let operation = Operation { query, ..operation }.returns::<qonnect_core::placement::Report>();
+    let operation = Operation { query, ..operation }.returns::<placement::Report>();
     routes.add(operation, get(what_if::what_if));
     let operation = Operation::new("get", "/v1alpha1/snapshot", "The Knowledge Base as planning sees it.");
     let operation = Operation { query: &[CONSISTENCY], ..operation };
@@ -171,7 +177,7 @@ fn reader_routes(routes: &mut Routes) {
         "A new plan for an application, with its scores.",
     );
     let query = &[("unpinned", "boolean", "Plan as if no component were pinned."), CONSISTENCY];
-    routes.add(Operation { query, ..operation }.returns::<Placement>(), get(explain));
+    routes.add(Operation { query, ..operation }.returns::<Explanation>(), get(explain));
 }
 
 /// Routes by which clusters and people get certificates.

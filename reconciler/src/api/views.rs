@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use qonnect_core::knowledge::{Knowledge, Running};
 use qonnect_core::placement::CurrentMaintenance;
 use qonnect_core::ties::Ties;
-use qonnect_core::{addresses, audit, broken, node_ports, placement};
+use qonnect_core::{addresses, audit, broken, node_ports};
 use qonnect_schema::api::{
     AddressView, ApplicationView, ClusterView, Decision, Event, LeftClaim, NodeView, PlacementView,
-    RevisionRecord, Sample, StateHash, TotalView,
+    RevisionRecord, Sample, StateHash,
 };
 use qonnect_schema::documents::cluster::DeclaredNode;
 use qonnect_schema::documents::placement::{Candidate, ComponentPlacement, Filter, Score};
@@ -193,10 +193,6 @@ pub(super) fn claims(knowledge: &Knowledge, _: Option<&Revision>) -> Vec<LeftCla
         })
     });
     left.collect()
-}
-
-pub(super) fn totals(knowledge: &Knowledge, revision: Option<&Revision>) -> Vec<TotalView> {
-    revision.map(|revision| placement::totals(revision, &knowledge.snapshot())).unwrap_or_default()
 }
 
 pub(super) fn samples(knowledge: &Knowledge, _: Option<&Revision>) -> Vec<Sample> {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use axum::http::StatusCode;
+use jiff::Timestamp;
 use qonnect_core::placement::{self, Report, WhatIf};
 use url::form_urlencoded;
 
@@ -34,6 +35,6 @@ pub(super) async fn what_if(
     // A plan of a large fleet takes a processor for a second. More of them at once would take it from agents.
     let _turn = shared.hypotheses.acquire().await;
     let (revision, knowledge) = (shared.require_revision()?, shared.knowledge());
-    let plan = move || placement::what_if(&revision, &knowledge.snapshot(), &changes);
+    let plan = move || placement::what_if(&revision, &knowledge.snapshot_at(Timestamp::now()), &changes);
     in_background(plan).await?.map(Json).map_err(|error| bad(error.to_string()))
 }

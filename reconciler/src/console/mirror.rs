@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use jiff::Timestamp;
 use qonnect_schema::api::{
-    ApplicationView, ClusterView, Decision, Event, Item, LeadView, PlacementView, RevisionRecord, TotalView,
+    ApplicationView, ClusterView, Decision, Event, Item, LeadView, PlacementView, RateView, RevisionRecord, TotalView,
     Update,
 };
 use qonnect_schema::documents::snapshot::Brake;
@@ -101,6 +101,7 @@ impl Mirror {
         tasks.spawn(self.clone().follow_list::<Decision>("decisions"));
         tasks.spawn(self.clone().follow_list::<Event>("events"));
         tasks.spawn(self.clone().follow_list::<TotalView>("totals"));
+        tasks.spawn(self.clone().follow_list::<RateView>("rates"));
         tasks.spawn(self.clone().follow_leads());
     }
 

@@ -41,6 +41,9 @@ pub struct TotalView {
     pub name: String,
     #[serde(flatten)]
     pub per_hour: PerHour,
+    /// The currency of `cost`, such as `USD`. Absent: the fleet has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub currency: Option<String>,
 }
 
 /// The part of the fleet that a sum covers.

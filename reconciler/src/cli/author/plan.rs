@@ -6,8 +6,9 @@ use std::process::ExitCode;
 use anyhow::Context;
 use clap::ValueEnum;
 use jiff::Timestamp;
-use qonnect_core::placement::{Report, WhatIf, difference, survive, what_if};
+use qonnect_core::placement::{self, Report, WhatIf, difference, survive, what_if};
 use qonnect_git::checkout;
+use qonnect_schema::api::List;
 use qonnect_schema::diagnostic::{self, Severity};
 use qonnect_schema::documents::fleet::Domain;
 use qonnect_schema::revision::Revision;
@@ -16,7 +17,7 @@ use qonnect_schema::{Snapshot, SnapshotSpec, layout, validate, yaml};
 use crate::cli::Status;
 use crate::cli::shared::connection::Connection;
 use crate::cli::shared::repository::locate;
-use crate::cli::shared::{decisions, files, output};
+use crate::cli::shared::{decisions, files, output, rates};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -36,6 +37,12 @@ Examples:
   # Show what would move if a cluster were lost and others became more expensive
   qonnect plan --what-if 'lose cluster=fog-cost' --what-if 'price edge-*=0.1'
 
+  # Show what the built-in catalog of prices, watts and grids would change in the running fleet
+  qonnect plan --snapshot http://127.0.0.1:7480 --what-if catalog=2026-12
+
+  # List the prices, watts and carbon intensities that the plan uses, with their sources
+  qonnect plan --rates
+
   # List the components that would have no cluster if any single cluster were lost
   qonnect plan --survive cluster
 
@@ -44,10 +51,11 @@ Changes for --what-if; `*` in a name stands for any characters:
   lose region=NAME       all clusters of the region are lost
   drain cluster=NAME     all components leave the cluster
   price CLUSTER=NUMBER   price of a node, in currency per hour
-  carbon REGION=NUMBER   carbon intensity of the grid, in gCO2e per kWh
+  carbon REGION=NUMBER   gCO2e per kWh in a region, grid zone or country
+  catalog=EDITION        the catalog is on; outside USD add `,perDollar=NUMBER`
 
 Exit status:
-  0  nothing changes; with --survive, no component would lose its place
+  0  nothing changes; with --survive, no component would lose its place; always with --rates
   1  something changes; with --survive, a component would lose its place
   2  error")]
 pub(crate) struct Args {
@@ -66,6 +74,9 @@ pub(crate) struct Args {
     /// List components that would have no cluster if any single cluster or region were lost
     #[arg(long, value_enum, value_name = "WHAT", conflicts_with = "what_if")]
     survive: Option<Survive>,
+    /// List the rates that the plan uses, with their sources
+    #[arg(long, conflicts_with_all = ["base", "what_if", "survive"])]
+    rates: bool,
     /// Output format; `markdown` is for pull requests
     #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t = Output::Text)]
     output: Output,
@@ -89,6 +100,15 @@ enum Output {
 pub(crate) fn run(args: Args) -> Status {
     let Some(revision) = revision(&args.path)? else { return Ok(ExitCode::from(2)) };
     let snapshot = snapshot(&args)?;
+    if args.rates {
+        let used = placement::rates(&revision, &snapshot);
+        output::print(&match args.output {
+            Output::Text => rates::text(&used, snapshot.now, output::terminal_width()),
+            Output::Json => output::document(output::Format::Json, &List { index: snapshot.index, items: used })?,
+            Output::Markdown => rates::markdown(&used, snapshot.now),
+        })?;
+        return Ok(ExitCode::SUCCESS);
+    }
     if let Some(domain) = args.survive {
         let domain = match domain {
             Survive::Cluster => Domain::Cluster,

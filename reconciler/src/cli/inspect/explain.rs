@@ -31,13 +31,13 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
         Some((application, component)) => (application, Some(component)),
         None => (args.name.as_str(), None),
     };
-    let mut placement = args.connection.run(async |client| Ok(client.explain(application).await?))?;
+    let mut explained = args.connection.run(async |client| Ok(client.explain_in_money(application).await?))?;
     if let Some(wanted) = component {
-        decisions::component(&placement, wanted)?;
-        placement.spec.components.retain(|name, _| name == wanted);
+        decisions::component(&explained.placement, wanted)?;
+        explained.placement.spec.components.retain(|name, _| name == wanted);
     }
     output::print(&match args.output {
-        TextOrJson::Text => decisions::explain(&placement, output::terminal_width()),
-        TextOrJson::Json => output::document(output::Format::Json, &placement)?,
+        TextOrJson::Text => decisions::explain(&explained, output::terminal_width()),
+        TextOrJson::Json => output::document(output::Format::Json, &explained)?,
     })
 }

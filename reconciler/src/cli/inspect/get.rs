@@ -7,11 +7,11 @@ use clap::ValueEnum;
 use futures::StreamExt;
 use jiff::Timestamp;
 use qonnect_schema::api::{
-    AddressView, ApplicationView, ClusterView, Event, LeftClaim, List, NodeView, PlacementView,
+    AddressView, ApplicationView, ClusterView, Event, LeftClaim, List, NodeView, PlacementView, RateView,
     RevisionRecord,
 };
 
-use crate::api::client::Client;
+use crate::api::client::{Client, Error};
 use crate::cli::shared::connection::Connection;
 use crate::cli::shared::output::{self, Format};
 
@@ -21,6 +21,7 @@ mod clusters;
 mod history;
 mod left;
 mod moves;
+mod rates;
 mod rows;
 
 use moves::MoveRow;
@@ -35,6 +36,7 @@ Kinds:
   placements  components with their clusters
   addresses   where callers from outside the clusters reach components
   moves       components on their way to another cluster
+  rates       prices, watts and carbon intensities that plans use, with their sources
   data        PersistentVolumeClaims that components have left on other clusters
   revisions   commits that people pushed, with the verdict of the leads
   events      what happened, and why
@@ -48,6 +50,9 @@ Examples:
 
   # Show where a component runs
   qonnect get placements bookinfo/reviews
+
+  # Show the rates of a cluster, with their forecasts
+  qonnect get rates fog-cost -o wide
 
   # Show whether a commit was accepted, and all errors in it
   qonnect get revisions 1a2b3c4
@@ -85,6 +90,8 @@ pub(super) enum Kind {
     Addresses,
     #[value(alias = "move")]
     Moves,
+    #[value(alias = "rate")]
+    Rates,
     Data,
     #[value(alias = "revision")]
     Revisions,
@@ -100,10 +107,21 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
         Kind::Placements => show::<PlacementView>(&client, &args).await,
         Kind::Addresses => show::<AddressView>(&client, &args).await,
         Kind::Moves => show::<MoveRow>(&client, &args).await,
+        Kind::Rates => show::<RateView>(&client, &args).await.map_err(name_older_lead),
         Kind::Data => show::<LeftClaim>(&client, &args).await,
         Kind::Revisions => show::<RevisionRecord>(&client, &args).await,
         Kind::Events => show::<Event>(&client, &args).await,
     })
+}
+
+/// Explains the error of a lead that does not have the list of rates.
+fn name_older_lead(error: anyhow::Error) -> anyhow::Error {
+    match error.downcast_ref::<Error>() {
+        Some(Error::Refused { status: 404, .. }) => anyhow::anyhow!(
+            "this lead is too old to list rates; upgrade it, or run `qonnect plan --rates --snapshot URL` in a checkout"
+        ),
+        _ => error,
+    }
 }
 
 async fn show<T: Row>(client: &Client, args: &Args) -> anyhow::Result<()> {
@@ -166,5 +184,5 @@ fn text<T: Row>(list: &List<T>, args: &Args, width: Option<u16>) -> anyhow::Resu
             text.push('\n');
         }
     }
-    Ok(text)
+    Ok(text + &T::footer(&list.items))
 }

@@ -5,11 +5,24 @@ use std::fmt::Write as _;
 use anyhow::Context as _;
 use jiff::Timestamp;
 use qonnect_core::placement::{Line, LineChange, Loss, Quality, Report, micro, reason};
-use qonnect_schema::Placement;
+use qonnect_schema::api::{Explanation, Tradeoff};
 use qonnect_schema::documents::application::Strategy;
 use qonnect_schema::documents::placement::{Binding, Candidate, ComponentPlacement, Score, Term};
+use qonnect_schema::{Placement, money};
 
-use super::output::{table, waiting_move};
+use super::output::{markdown_table, name_first, short, table, waiting_move};
+
+/// The unit of the terms that are money, whatever the currency is.
+const MONEY: &str = "currency/h";
+
+/// The term for the part of a gain that does not count towards a move.
+const UNCERTAIN: &str = "uncertain gain";
+
+/// Longer sources get a line for each of their parts.
+const SOURCE_CHARS_MAX: usize = 48;
+
+/// The number of different weights that a plan describes. JSON has all.
+const TRADEOFFS_MAX: usize = 5;
 
 /// Returns a component of an application. The error for an unknown name lists the components that exist.
 pub(crate) fn component<'a>(placement: &'a Placement, name: &str) -> anyhow::Result<&'a ComponentPlacement> {
@@ -21,18 +34,22 @@ pub(crate) fn component<'a>(placement: &'a Placement, name: &str) -> anyhow::Res
 }
 
 /// Explains for each component of an application why it runs on its cluster, and what the other clusters would cost.
-pub(crate) fn explain(placement: &Placement, width: Option<u16>) -> String {
+pub(crate) fn explain(explained: &Explanation, width: Option<u16>) -> String {
+    let (placement, currency) = (&explained.placement, explained.currency.as_deref());
     let explain = |(name, component)| {
         let title = format!("{}/{name}", placement.name());
-        explain_component(&title, component, placement.spec.strategy, width)
+        explain_component(&title, component, placement.spec.strategy, currency, width)
     };
-    placement.spec.components.iter().map(explain).collect::<Vec<_>>().join("\n")
+    let mut parts: Vec<String> = placement.spec.components.iter().map(explain).collect();
+    parts.extend(explained.tradeoff.iter().map(|one| tradeoff(one, currency) + "\n"));
+    parts.join("\n")
 }
 
 fn explain_component(
     title: &str,
     placement: &ComponentPlacement,
     strategy: Strategy,
+    currency: Option<&str>,
     width: Option<u16>,
 ) -> String {
     let cluster = match (&placement.cluster, &placement.moving) {
@@ -52,7 +69,7 @@ fn explain_component(
         let _ = writeln!(text, "note: {note}");
     }
     if let Some(score) = &placement.score {
-        let _ = write!(text, "\n{}", terms(score, strategy, width));
+        let _ = write!(text, "\n{}", terms(score, strategy, currency, width));
     }
     if !placement.others.is_empty() {
         let own = placement.score.as_ref();
@@ -60,27 +77,46 @@ fn explain_component(
             placement.others.iter().map(|other| candidate(other, own, strategy).to_vec()).collect();
         let _ = write!(text, "\n{}", table(&["CLUSTER", "SCORE", "WORSE BY", "REASON"], &rows, width));
     }
+    let scores = placement.score.iter().chain(placement.others.iter().filter_map(|other| other.score.as_ref()));
+    if scores.flat_map(|score| &score.terms).any(|term| term.name == UNCERTAIN && term.value != 0) {
+        let _ = writeln!(
+            text,
+            "\n{UNCERTAIN}: the part of a gain that rests on a guessed or stale rate, or that is not expected to last; see `qonnect get rates`"
+        );
+    }
     if !placement.binding.is_empty() {
+        let unit = money::Unit::of(placement.binding.iter().map(|binding| binding.cost_per_hour), currency);
         let row = |binding: &Binding| {
             let filter = format!("{:?}", binding.filter).to_lowercase();
-            vec![filter, binding.cluster.clone(), micro(binding.gain), short(binding.cost_per_hour)]
+            vec![filter, binding.cluster.clone(), micro(binding.gain), unit.show(binding.cost_per_hour)]
         };
         let rows: Vec<_> = placement.binding.iter().map(row).collect();
-        let header = ["BINDING FILTER", "BEST REFUSED CLUSTER", "WOULD GAIN", "WOULD SAVE PER HOUR"];
+        let header = ["BINDING FILTER", "BEST REFUSED CLUSTER", "WOULD GAIN", "ESTIMATED SAVING"];
         let _ = write!(text, "\n{}", table(&header, &rows, width));
     }
     text
 }
 
 /// Returns the terms of the score of the chosen cluster.
-fn terms(score: &Score, strategy: Strategy, width: Option<u16>) -> String {
+fn terms(score: &Score, strategy: Strategy, currency: Option<&str>, width: Option<u16>) -> String {
     let total = match strategy {
         Strategy::Optimal => "SCORE (LESS IS BETTER)",
         Strategy::Borda => "POINTS (MORE IS BETTER)",
     };
+    let costs = score.terms.iter().filter(|term| term.unit == MONEY).map(|term| term.raw);
+    let unit = money::Unit::of(costs, currency);
     let row = |term: &Term| {
-        let raw = format!("{} {}", short(term.raw), term.unit);
-        vec![term.name.to_string(), micro(term.value), raw, term.source.to_string()]
+        let raw = match (&*term.name, &*term.unit) {
+            // It is a part of the other terms, and measures nothing of its own.
+            (UNCERTAIN, _) => "-".to_owned(),
+            (_, MONEY) => unit.show(term.raw),
+            (_, other) => format!("{} {other}", short(term.raw)),
+        };
+        let source = match term.source.chars().count() > SOURCE_CHARS_MAX {
+            true => term.source.replace("; ", "\n"),
+            false => term.source.to_string(),
+        };
+        vec![term.name.to_string(), micro(term.value), raw, source]
     };
     let mut rows: Vec<_> = score.terms.iter().map(row).collect();
     let header = [total, &micro(score.total), "UNWEIGHTED", "SOURCE"];
@@ -105,8 +141,9 @@ fn candidate(other: &Candidate, own: Option<&Score>, strategy: Strategy) -> [Str
         Strategy::Optimal => 1,
         Strategy::Borda => -1,
     };
-    let differences =
-        score.terms.iter().map(|term| (&*term.name, value(score, &term.name) - value(own, &term.name)));
+    let only_own = own.terms.iter().filter(|term| score.terms.iter().all(|other| other.name != term.name));
+    let all = score.terms.iter().chain(only_own);
+    let differences = all.map(|term| (&*term.name, value(score, &term.name) - value(own, &term.name)));
     let reasons: Vec<_> = differences
         .filter(|(_, difference)| *difference != 0)
         .map(|(name, difference)| format!("{name} {}", signed(difference)))
@@ -123,9 +160,12 @@ pub(crate) fn changes(report: &Report, width: Option<u16>) -> String {
             write!(text, "\n{}", table(&["CHANGE", "COMPONENT", "FROM", "TO", "REASON"], &changed, width));
     }
     let totals = totals(report).map(|row| row.to_vec());
-    let _ = write!(text, "\n{}", table(&["PER HOUR", "BEFORE", "AFTER", "CHANGE"], &totals, width));
+    let _ = write!(text, "\n{}", table(&["ESTIMATE", "BEFORE", "AFTER", "CHANGE"], &totals, width));
     if let Some(quality) = &report.quality {
         let _ = writeln!(text, "\n{}", bound(quality));
+    }
+    for (nth, line) in tradeoffs(report).iter().enumerate() {
+        let _ = writeln!(text, "{}{line}", if nth == 0 { "\n" } else { "" });
     }
     if !report.losses.is_empty() {
         let _ = write!(text, "\n{}", losses(&report.losses, width));
@@ -134,6 +174,26 @@ pub(crate) fn changes(report: &Report, width: Option<u16>) -> String {
         let _ = writeln!(text, "{}note: {note}", if nth == 0 { "\n" } else { "" });
     }
     text
+}
+
+/// Returns a line for each of the first different weights of a plan.
+fn tradeoffs(report: &Report) -> Vec<String> {
+    let first = report.tradeoffs.iter().take(TRADEOFFS_MAX);
+    let mut lines: Vec<String> = first.map(|one| tradeoff(one, report.currency.as_deref())).collect();
+    if report.tradeoffs.len() > TRADEOFFS_MAX {
+        lines.push(format!("`-o json` lists all {} different weights", report.tradeoffs.len()));
+    }
+    lines
+}
+
+/// Says what mixed weights pay to save carbon and energy.
+fn tradeoff(tradeoff: &Tradeoff, currency: Option<&str>) -> String {
+    let prices: Vec<String> = [(tradeoff.per_tonne, "a tonne of CO2e"), (tradeoff.per_kwh, "a kWh")]
+        .into_iter()
+        .filter_map(|(price, of)| Some(format!("{} to save {of}", money::amount(price?, currency))))
+        .collect();
+    let text = format!("the weights of {} pay up to {}", name_first(&tradeoff.applications), prices.join(" and "));
+    if tradeoff.advice.is_empty() { text } else { format!("{text}; {}", tradeoff.advice) }
 }
 
 /// Returns how far the plan can be from the best one.
@@ -152,26 +212,19 @@ fn changed(report: &Report) -> impl Iterator<Item = &Line> {
 /// Returns the same as [`changes`], as Markdown for a pull request.
 pub(crate) fn markdown(report: &Report) -> String {
     let mut text = format!("### Placement: {}\n", headline(report));
-    let mut rows = |header: &str, rows: &mut dyn Iterator<Item = Vec<String>>| {
-        let columns = header.matches('|').count() - 1;
-        let _ = write!(text, "\n{header}\n|{}\n", " --- |".repeat(columns));
-        for row in rows {
-            let cells: Vec<_> = row.iter().map(|cell| cell.replace('|', "\\|")).collect();
-            let _ = writeln!(text, "| {} |", cells.join(" | "));
-        }
-    };
-    if changed(report).next().is_some() {
-        let header = "| Change | Component | From | To | Reason |";
-        rows(header, &mut changed(report).map(|line| cells(line).to_vec()));
+    let changed: Vec<_> = changed(report).map(|line| cells(line).to_vec()).collect();
+    if !changed.is_empty() {
+        let _ = write!(text, "\n{}", markdown_table(&["Change", "Component", "From", "To", "Reason"], &changed));
     }
-    rows("| Per hour | Before | After | Change |", &mut totals(report).into_iter().map(|row| row.to_vec()));
+    let totals = totals(report).map(|row| row.to_vec());
+    let _ = write!(text, "\n{}", markdown_table(&["Estimate", "Before", "After", "Change"], &totals));
     if let Some(quality) = &report.quality {
         let _ = writeln!(text, "\n{}", bound(quality));
     }
     if !report.losses.is_empty() {
         let _ = write!(text, "\n{}", losses_markdown(&report.losses));
     }
-    for (nth, note) in report.notes.iter().enumerate() {
+    for (nth, note) in tradeoffs(report).iter().chain(&report.notes).enumerate() {
         let _ = writeln!(text, "{}- {note}", if nth == 0 { "\n" } else { "" });
     }
     text
@@ -233,16 +286,17 @@ fn cells(line: &Line) -> [String; 5] {
 
 fn totals(report: &Report) -> [[String; 4]; 4] {
     let (before, after) = (&report.before, &report.after);
-    let row = |name: &str, before: f64, after: f64| {
+    let row = |name: &str, before: f64, after: f64, show: &dyn Fn(f64) -> String| -> [String; 4] {
         let change = after - before;
         let sign = if change > 0.0 { "+" } else { "" };
-        [name.into(), short(before), short(after), format!("{sign}{}", short(change))]
+        [name.into(), show(before), show(after), format!("{sign}{}", show(change))]
     };
+    let unit = money::Unit::of([before.cost, after.cost], report.currency.as_deref());
     [
-        row("cost (currency)", before.cost, after.cost),
-        row("energy (kWh)", before.energy, after.energy),
-        row("carbon (gCO2e)", before.carbon, after.carbon),
-        row("round trips (ms)", before.latency, after.latency),
+        row("cost", before.cost, after.cost, &|cost| unit.show(cost)),
+        row("energy (kWh/h)", before.energy, after.energy, &short),
+        row("carbon (gCO2e/h)", before.carbon, after.carbon, &short),
+        row("round trips (ms)", before.latency, after.latency, &short),
     ]
 }
 
@@ -250,19 +304,6 @@ fn totals(report: &Report) -> [[String; 4]; 4] {
 fn signed(millionths: i64) -> String {
     let sign = if millionths > 0 { "+" } else { "" };
     format!("{sign}{}", micro(millionths))
-}
-
-/// Formats a number with four significant digits.
-fn short(value: f64) -> String {
-    if value == 0.0 {
-        return "0".into();
-    }
-    let decimals = (3 - value.abs().log10().floor() as i32).clamp(0, 9) as usize;
-    let text = format!("{value:.decimals$}");
-    match text.contains('.') {
-        true => text.trim_end_matches('0').trim_end_matches('.').to_owned(),
-        false => text,
-    }
 }
 
 #[cfg(test)]
@@ -285,6 +326,31 @@ mod tests {
     }
 
     #[test]
+    fn an_explanation_shows_money_long_sources_and_uncertain_gains() {
+        let source = "energy: catalog 2026-12; grid: signals/grid.yaml (the operator)";
+        let cost = serde_json::json!({"name": "cost", "raw": 0.00175, "unit": MONEY, "value": 87_500, "source": source});
+        let doubt = serde_json::json!({"name": UNCERTAIN, "raw": 0.0, "unit": "", "value": 50_000});
+        let web = serde_json::json!({
+            "cluster": "a",
+            "score": {"total": 87_500, "terms": [cost]},
+            "others": [{"cluster": "b", "score": {"total": 137_500, "terms": [cost, doubt]}}],
+            "binding": [{"filter": "tier", "cluster": "c", "gain": 1, "costPerHour": 0.001}],
+        });
+        let mut placement = Placement::new("shop", Default::default());
+        placement.spec.components.insert("web".into(), serde_json::from_value(web).unwrap());
+        let text = explain(&Explanation { placement, currency: Some("USD".into()), tradeoff: None }, None);
+        for part in [
+            "1.28 USD/month  energy: catalog 2026-12\n",
+            "  grid: signals/grid.yaml (the operator)\n",
+            "uncertain gain +0.05\n",
+            "\nuncertain gain: the part",
+            "0.73 USD/month\n",
+        ] {
+            assert!(text.contains(part), "{part} is missing in\n{text}");
+        }
+    }
+
+    #[test]
     fn a_pull_request_shows_changes_and_totals() {
         let line = Line {
             application: "shop".into(),
@@ -297,8 +363,15 @@ mod tests {
         };
         let report = Report {
             components: vec![line],
-            before: Totals { placed: 1, cost: 2.0, energy: 0.5, carbon: 0.0, latency: 4.0 },
-            after: Totals { placed: 1, cost: 1.0, energy: 0.75, carbon: 0.0, latency: 42.0 },
+            before: Totals { placed: 1, cost: 0.02, energy: 0.5, carbon: 0.0, latency: 4.0 },
+            after: Totals { placed: 1, cost: 0.00175, energy: 0.75, carbon: 0.0, latency: 42.0 },
+            currency: Some("EUR".into()),
+            tradeoffs: vec![Tradeoff {
+                applications: vec!["shop".into()],
+                per_tonne: Some(40_000.0),
+                per_kwh: Some(20.0),
+                advice: String::new(),
+            }],
             quality: None,
             losses: vec![Loss { lost: "b".into(), components: 1, missing: vec!["shop/web".into()] }],
             notes: vec!["the PUE is unknown for a: the fleet's default of 1.5 counts".into()],
@@ -312,17 +385,18 @@ mod tests {
 | --- | --- | --- | --- | --- |
 | move | shop/web | a | b | a would add 1 \\| 2 |
 
-| Per hour | Before | After | Change |
+| Estimate | Before | After | Change |
 | --- | --- | --- | --- |
-| cost (currency) | 2 | 1 | -1 |
-| energy (kWh) | 0.5 | 0.75 | +0.25 |
-| carbon (gCO2e) | 0 | 0 | 0 |
+| cost | 14.60 EUR/month | 1.28 EUR/month | -13.32 EUR/month |
+| energy (kWh/h) | 0.5 | 0.75 | +0.25 |
+| carbon (gCO2e/h) | 0 | 0 | 0 |
 | round trips (ms) | 4 | 42 | +38 |
 
 | Lost | Components | Without a cluster |
 | --- | --- | --- |
 | b | 1 | shop/web |
 
+- the weights of shop pay up to 40,000 EUR to save a tonne of CO2e and 20.00 EUR to save a kWh
 - the PUE is unknown for a: the fleet's default of 1.5 counts
 "
         );

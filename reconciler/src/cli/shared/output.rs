@@ -31,6 +31,16 @@ pub(crate) fn table(header: &[&str], rows: &[Vec<String>], width: Option<u16>) -
     layout(header, rows, width, &[])
 }
 
+/// Returns a table in Markdown.
+pub(crate) fn markdown_table(header: &[&str], rows: &[Vec<String>]) -> String {
+    let mut text = format!("| {} |\n|{}\n", header.join(" | "), " --- |".repeat(header.len()));
+    for row in rows {
+        let cells: Vec<_> = row.iter().map(|cell| cell.replace('|', "\\|").replace(['\n', '\r'], " ")).collect();
+        text.push_str(&format!("| {} |\n", cells.join(" | ")));
+    }
+    text
+}
+
 /// Returns more rows for a table that is already printed, aligned with its columns.
 pub(crate) fn more_rows(
     printed: &[Vec<String>],
@@ -153,6 +163,30 @@ pub(crate) fn bytes(amount: Bytes) -> String {
             }
         }
         None => amount.0.to_string(),
+    }
+}
+
+/// Formats a number with four significant digits.
+pub(crate) fn short(value: f64) -> String {
+    if value == 0.0 {
+        return "0".into();
+    }
+    let decimals = (3 - value.abs().log10().floor() as i32).clamp(0, 9) as usize;
+    let text = format!("{value:.decimals$}");
+    match text.contains('.') {
+        true => text.trim_end_matches('0').trim_end_matches('.').to_owned(),
+        false => text,
+    }
+}
+
+/// Returns the first names and the number of the others, such as `a, b, c and 2 more`.
+pub(crate) fn name_first(names: &[impl AsRef<str>]) -> String {
+    /// More names would hide the rest of the line.
+    const NAMED_MAX: usize = 3;
+    let first: Vec<&str> = names.iter().take(NAMED_MAX).map(AsRef::as_ref).collect();
+    match names.len() - first.len() {
+        0 => first.join(", "),
+        more => format!("{} and {more} more", first.join(", ")),
     }
 }
 

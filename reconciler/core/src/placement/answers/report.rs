@@ -1,21 +1,29 @@
 //! A report about a plan: what it changes, with the costs before and after.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use qonnect_schema::SnapshotSpec;
+use qonnect_schema::api::Tradeoff;
+use qonnect_schema::documents::catalog::Edition;
+use qonnect_schema::documents::node::INSTANCE_TYPE;
 use qonnect_schema::revision::Revision;
+use qonnect_schema::{Cluster, FleetSpec, SnapshotSpec};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::notes::notes;
 use super::reason::reason;
 use super::survive::{self, Loss};
+use super::tradeoff::tradeoffs;
 use crate::placement::fleet::raw::{Objective, Raw};
 use crate::placement::ids::ComponentId;
 use crate::placement::plan::{ApplicationPlan, Plan};
 use crate::placement::planner::Planner;
 use crate::placement::problem::Problem;
 use crate::placement::search::bound::Quality;
+
+/// What distributions of Kubernetes write into the label of the machine type on any machine.
+const NO_MACHINE_TYPES: [&str; 2] = ["k3s", "rke2"];
 
 #[derive(Debug, Clone, PartialEq, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -26,6 +34,12 @@ pub struct Report {
     /// The totals of the components that run now, as the revision describes them.
     pub before: Totals,
     pub after: Totals,
+    /// The currency of all costs, such as `USD`. Absent: the fleet has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub currency: Option<String>,
+    /// What mixed weights pay to save carbon and energy.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tradeoffs: Vec<Tradeoff>,
     /// The value of the plan with its bound, if the caller asked for it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub quality: Option<Quality>,
@@ -94,11 +108,13 @@ impl Report {
     pub fn planned(revision: &Revision, snapshot: &SnapshotSpec) -> Self {
         let mut planner = Planner::new(revision, snapshot);
         let plan = planner.plan();
-        Self {
+        let mut report = Self {
             quality: Some(planner.quality()),
             losses: survive::required(revision, snapshot, &plan),
             ..Self::new(revision, snapshot, &plan)
-        }
+        };
+        report.notes.extend(unused_catalog(revision, snapshot));
+        report
     }
 
     /// Reports what a plan changes.
@@ -110,6 +126,8 @@ impl Report {
             components: lines(revision, snapshot, plan),
             before: totals(&problem, before),
             after: totals(&problem, |application, component| planned(plan, application, component)),
+            currency: revision.fleet.currency().map(Into::into),
+            tradeoffs: tradeoffs(revision),
             quality: None,
             losses: Vec::new(),
             notes: notes(revision, snapshot),
@@ -118,6 +136,9 @@ impl Report {
 
     /// Reports what a plan changes if the clusters or prices also change: `before` has the old ones, and `after` the
     /// new ones.
+    ///
+    /// Both sides are valued with the catalog of `after`. The catalog changes what is known of the prices and not the prices, so a
+    /// default that it replaces is no saving.
     pub fn between(
         before: (&Revision, &SnapshotSpec),
         after: (&Revision, &SnapshotSpec),
@@ -126,13 +147,22 @@ impl Report {
         let after = (&*plan.divided(after.0), after.1);
         let runs = |application: &str, component: &str| home(before.1, application, component);
         let there = |application: &str, component: &str| planned(plan, application, component);
+        let (old, new) = (&before.0.fleet, &after.0.fleet);
+        let mut valued = Cow::Borrowed(before.0);
+        if old.catalog != new.catalog {
+            let fleet = &mut valued.to_mut().fleet;
+            fleet.catalog.clone_from(&new.catalog);
+            fleet.currency.clone_from(&new.currency);
+        }
         Self {
             components: lines(after.0, after.1, plan),
-            before: totals(&Problem::new(before.0, before.1), runs),
+            before: totals(&Problem::new(&valued, before.1), runs),
             after: totals(&Problem::new(after.0, after.1), there),
+            currency: new.currency().map(Into::into),
+            tradeoffs: tradeoffs(after.0),
             quality: None,
             losses: Vec::new(),
-            notes: notes(after.0, after.1),
+            notes: valuation(old, new).chain(notes(after.0, after.1)).collect(),
         }
     }
 
@@ -146,6 +176,38 @@ impl Report {
     pub fn count(&self, change: LineChange) -> usize {
         self.components.iter().filter(|line| line.change == change).count()
     }
+}
+
+/// Returns a note if the catalog is off although it could know the machines of the fleet.
+fn unused_catalog(revision: &Revision, snapshot: &SnapshotSpec) -> Option<String> {
+    let is_type = |name: Option<&String>| name.is_some_and(|name| !NO_MACHINE_TYPES.contains(&name.as_str()));
+    let has_types = |cluster: &Cluster| {
+        match snapshot.clusters.get(cluster.name()).and_then(|state| state.nodes.as_ref()) {
+            Some(_) if cluster.spec.limits.ignore_rates => false,
+            Some(nodes) => nodes.iter().any(|node| is_type(node.labels.get(INSTANCE_TYPE))),
+            None => {
+                let mut nodes = cluster.spec.nodes.iter();
+                nodes.any(|node| is_type(node.machine_type.as_ref().or(node.labels.get(INSTANCE_TYPE))))
+            }
+        }
+    };
+    (revision.fleet.catalog.is_none() && revision.clusters.values().any(has_types)).then(|| {
+        format!(
+            "nodes name their machine types: `qonnect plan --what-if catalog={}` shows what the built-in catalog would change",
+            Edition::default()
+        )
+    })
+}
+
+/// Returns notes on how to read the totals of two fleets with different catalogs or currencies.
+fn valuation(old: &FleetSpec, new: &FleetSpec) -> impl Iterator<Item = String> + use<> {
+    let catalog = (old.catalog != new.catalog).then(|| match &new.catalog {
+        Some(catalog) => format!("before and after are both valued with the catalog {}", catalog.edition),
+        None => "before and after are both valued without the catalog".to_owned(),
+    });
+    let currency = new.currency().filter(|currency| old.currency() != Some(*currency));
+    let currency = currency.map(|currency| format!("typed prices count as {currency}, before and after"));
+    catalog.into_iter().chain(currency)
 }
 
 /// Returns the cluster that a plan has for a component.

@@ -30,7 +30,8 @@ pub fn totals(revision: &Revision, snapshot: &SnapshotSpec) -> Vec<TotalView> {
             sums.entry(part).or_default().add(&per_hour);
         }
     }
-    sums.into_iter().map(|((by, name), per_hour)| TotalView { by, name, per_hour }).collect()
+    let currency = || revision.fleet.currency().map(str::to_owned);
+    sums.into_iter().map(|((by, name), per_hour)| TotalView { by, name, per_hour, currency: currency() }).collect()
 }
 
 /// Returns the sums of this moment by tier, and what they would be if each component still ran where it was first placed.

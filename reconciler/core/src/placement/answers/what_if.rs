@@ -3,21 +3,25 @@
 //! ```text
 //! lose cluster=NAME    lose region=NAME    drain cluster=NAME
 //! price NAME=CURRENCY_PER_NODE_HOUR        carbon REGION=GRAMS_PER_KWH
+//! catalog=EDITION[,perDollar=NUMBER]
 //! ```
 //!
-//! `*` in a name matches any characters.
+//! `*` in a name matches any characters. `carbon` also takes grid zones, countries and the regions of providers.
 
 use std::collections::BTreeSet;
 use std::str::FromStr;
 
-use qonnect_schema::SnapshotSpec;
+use qonnect_schema::documents::catalog::{Catalog, DOLLAR, Edition};
+use qonnect_schema::documents::series::Varying;
 use qonnect_schema::documents::signals::{GridIntensity, Price, Signals, SignalsSpec};
 use qonnect_schema::revision::Revision;
 use qonnect_schema::units::Money;
+use qonnect_schema::{FleetSpec, SnapshotSpec};
 
 use super::report::Report;
 use super::world::{lose, settled};
 use crate::placement::planner::plan;
+use crate::rates;
 
 /// One hypothetical change.
 #[derive(Debug, Clone, PartialEq)]
@@ -25,7 +29,7 @@ pub struct WhatIf {
     /// The text that it was parsed from.
     text: String,
     what: What,
-    /// The name of clusters or regions; it may contain `*`.
+    /// The name of clusters or regions; it may contain `*`. Empty for the catalog.
     name: String,
 }
 
@@ -38,25 +42,34 @@ enum What {
     Price(f64),
     /// gCO₂e per kWh.
     Carbon(f64),
+    /// An edition, and what a dollar costs in the currency of the fleet.
+    Catalog(Edition, Option<f64>),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     #[error(
         "`{0}` is not understood; write `lose cluster=NAME`, `lose region=NAME`, `drain cluster=NAME`, \
-         `price CLUSTER=NUMBER` or `carbon REGION=NUMBER`"
+         `price CLUSTER=NUMBER`, `carbon REGION=NUMBER` or `catalog=EDITION`"
     )]
     Form(String),
     #[error("`{text}`: `{number}` is no number of zero or more")]
     Number { text: String, number: String },
     #[error("`{text}`: no {kind} is called `{name}`; there are {known}")]
     Unknown { text: String, kind: &'static str, name: String, known: String },
+    #[error("`{text}`: the catalog is in USD; add `,perDollar=NUMBER` with what one dollar costs in {currency}")]
+    Exchange { text: String, currency: String },
+    #[error("`{0}`: only `,perDollar=NUMBER` with a number above zero may follow the edition")]
+    PerDollar(String),
 }
 
 /// Returns what the changes would change in a fleet where all components run as planned.
 pub fn what_if(revision: &Revision, snapshot: &SnapshotSpec, changes: &[WhatIf]) -> Result<Report, Error> {
     let before = settled(snapshot, &plan(revision, snapshot));
     let (mut other, mut after) = (revision.clone(), before.clone());
+    // The catalog comes first, because it gives regions the grid zones that `carbon` may name.
+    let mut changes: Vec<&WhatIf> = changes.iter().collect();
+    changes.sort_by_key(|change| !matches!(change.what, What::Catalog(..)));
     for change in changes {
         change.apply(&mut other, &mut after)?;
     }
@@ -68,6 +81,9 @@ impl FromStr for WhatIf {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self, Error> {
+        if let Some(("catalog", rest)) = text.split_once('=').map(|(left, rest)| (left.trim(), rest)) {
+            return Ok(Self { text: text.into(), what: catalog(text, rest)?, name: String::new() });
+        }
         let form = || Error::Form(text.to_owned());
         let (verb, rest) = text.trim().split_once(' ').ok_or_else(form)?;
         let (left, right) = rest.trim().split_once('=').ok_or_else(form)?;
@@ -119,12 +135,22 @@ impl WhatIf {
                 self.signal(SignalsSpec { prices, ..spec }, revision);
             }
             What::Carbon(grams_per_kwh) => {
-                let regions = self.regions(revision)?.into_iter();
+                let regions = self.grids(revision, snapshot)?.into_iter();
                 let grid_intensity = regions.map(|region| GridIntensity { region, grams_per_kwh }).collect();
                 self.signal(SignalsSpec { grid_intensity, ..spec }, revision);
             }
+            What::Catalog(edition, per_dollar) => self.use_catalog(edition, per_dollar, &mut revision.fleet)?,
         }
         Ok(())
+    }
+
+    fn use_catalog(&self, edition: Edition, per_dollar: Option<f64>, fleet: &mut FleetSpec) -> Result<(), Error> {
+        let known = fleet.catalog.take().unwrap_or_default();
+        fleet.catalog = Some(Catalog { edition, per_dollar: per_dollar.or(known.per_dollar), ..known });
+        match fleet.currency().filter(|_| fleet.exchange_rate(DOLLAR).is_none()) {
+            Some(currency) => Err(Error::Exchange { text: self.text.clone(), currency: currency.into() }),
+            None => Ok(()),
+        }
     }
 
     /// Adds a document of signals that counts before all others: it has the current time, and its path is the last.
@@ -140,6 +166,13 @@ impl WhatIf {
     fn regions(&self, revision: &Revision) -> Result<BTreeSet<String>, Error> {
         let regions = revision.clusters.values().filter_map(|cluster| cluster.spec.region.clone());
         self.matching("region", regions.collect())
+    }
+
+    /// Returns the names that match among all by which a cluster gets its grid intensity.
+    fn grids(&self, revision: &Revision, snapshot: &SnapshotSpec) -> Result<BTreeSet<String>, Error> {
+        let clusters = revision.clusters.values();
+        let names = clusters.flat_map(|cluster| rates::names(revision, snapshot, cluster, Varying::GridIntensity));
+        self.matching("region, grid zone or country", names.collect())
     }
 
     /// Returns the known names that match, or an error that lists them.
@@ -158,6 +191,23 @@ impl WhatIf {
         let known = if names.is_empty() { "none".into() } else { names.join(", ") };
         Err(Error::Unknown { text: self.text.clone(), kind, name: self.name.clone(), known })
     }
+}
+
+/// Parses what follows `catalog=` in `text`.
+fn catalog(text: &str, rest: &str) -> Result<What, Error> {
+    let (name, option) = rest.split_once(',').map_or((rest, None), |(name, option)| (name, Some(option)));
+    let edition = serde_json::from_value(name.trim().into()).map_err(|_| Error::Unknown {
+        text: text.into(),
+        kind: "edition of the catalog",
+        name: name.trim().into(),
+        known: format!("editions up to {}", Edition::default()),
+    })?;
+    let per_dollar = option.map(|option| {
+        let number = option.trim().strip_prefix("perDollar=").and_then(|number| number.parse::<f64>().ok());
+        // The range is that of `catalog.perDollar` in `fleet.yaml`.
+        number.filter(|number| (1e-9..=1e9).contains(number)).ok_or_else(|| Error::PerDollar(text.into()))
+    });
+    Ok(What::Catalog(edition, per_dollar.transpose()?))
 }
 
 /// Returns whether a name matches a pattern, in which `*` matches any characters.
@@ -204,6 +254,13 @@ mod tests {
         }
         for text in ["price a=cheap", "price a=-1", "carbon r=NaN"] {
             assert!(matches!(error(text), Error::Number { .. }), "{text}");
+        }
+        assert_eq!(
+            error("catalog=1999").to_string(),
+            "`catalog=1999`: no edition of the catalog is called `1999`; there are editions up to 2026-12"
+        );
+        for text in ["catalog=2026-12,perDollar=0", "catalog=2026-12,perDollar=NaN", "catalog=2026-12,EUR"] {
+            assert_eq!(error(text), Error::PerDollar(text.into()));
         }
         let mut revision = Revision {
             commit: String::new(),

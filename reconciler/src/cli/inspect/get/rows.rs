@@ -32,6 +32,11 @@ pub(super) trait Row: Listed + Serialize + Clone + PartialEq {
     fn details(&self, _: Timestamp) -> Vec<String> {
         Vec::new()
     }
+
+    /// Returns text about all items, to print below the table.
+    fn footer(_: &[Self]) -> String {
+        String::new()
+    }
 }
 
 pub(super) fn table<T: Row>(items: &[T], wide: bool, now: Timestamp, width: Option<u16>) -> String {
