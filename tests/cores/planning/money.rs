@@ -102,3 +102,17 @@ fn a_grid_is_named_by_the_region_of_its_provider_or_by_its_zone() {
     let report = assuming(&green, &["catalog=2026-12"]).unwrap();
     assert_eq!(report.components[0].to.as_deref(), Some("gke"));
 }
+
+#[test]
+fn an_assumption_about_a_country_counts_before_the_signal_for_a_region_in_it() {
+    let scenario = "
+        clusters:
+          a: {tier: fog, region: north, country: DE, nodes: [{name: n, cpu: 4, memory: 16Gi}]}
+        signals:
+          grid: {source: test, time: 2026-01-01T00:00:00Z, gridIntensity: [{region: north, gramsPerKwh: 300}]}
+        apps:
+          shop: {objectives: {carbon: 1}, components: [{name: web, manifests: [w]}]}
+    ";
+    let report = assuming(scenario, &["carbon DE=30"]).unwrap();
+    assert_eq!((report.before.carbon / report.after.carbon).round(), 10.0);
+}

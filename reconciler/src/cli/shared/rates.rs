@@ -55,15 +55,23 @@ pub(crate) fn footer(rates: &[RateView], bullet: &str) -> String {
     if text.is_empty() { text } else { format!("\n{text}") }
 }
 
-/// Returns the range of the expected values, and how soon the lowest one begins.
+/// Returns the range of the present and the expected values, and how soon the lowest one begins.
 pub(crate) fn forecast(rate: &RateView, now: Timestamp) -> String {
-    let Some((at, lowest)) = rate.forecast.iter().min_by(|a, b| a.1.total_cmp(&b.1)) else { return "-".into() };
-    let highest = rate.forecast.iter().map(|(_, value)| *value).fold(*lowest, f64::max);
-    if highest == *lowest {
+    if rate.forecast.is_empty() {
+        return "-".into();
+    }
+    let (mut at, mut lowest, mut highest) = (now, rate.value, rate.value);
+    for &(time, value) in &rate.forecast {
+        if value < lowest {
+            (at, lowest) = (time, value);
+        }
+        highest = highest.max(value);
+    }
+    if highest == lowest {
         return short(highest);
     }
-    let when = if *at <= now { "now".into() } else { format!("in {}", age(*at, now)) };
-    format!("{} to {}, lowest {when}", short(*lowest), short(highest))
+    let when = if at <= now { "now".into() } else { format!("in {}", age(at, now)) };
+    format!("{} to {}, lowest {when}", short(lowest), short(highest))
 }
 
 /// Returns the value with its unit. A price of nodes is also shown by the hour, to be compared with the lists of providers.

@@ -169,10 +169,23 @@ impl WhatIf {
     }
 
     /// Returns the names that match among all by which a cluster gets its grid intensity.
+    ///
+    /// The signal for a region counts before that for its country. So the names of the signals that would hide a match are among them.
     fn grids(&self, revision: &Revision, snapshot: &SnapshotSpec) -> Result<BTreeSet<String>, Error> {
-        let clusters = revision.clusters.values();
-        let names = clusters.flat_map(|cluster| rates::names(revision, snapshot, cluster, Varying::GridIntensity));
-        self.matching("region, grid zone or country", names.collect())
+        let names = |cluster| rates::names(revision, snapshot, cluster, Varying::GridIntensity);
+        let by_cluster: Vec<Vec<String>> = revision.clusters.values().map(names).collect();
+        let mut found = self.matching("region, grid zone or country", by_cluster.iter().flatten().cloned().collect())?;
+        let mut signalled: BTreeSet<&String> = BTreeSet::new();
+        for signals in revision.signals.values() {
+            signalled.extend(signals.spec.grid_intensity.iter().map(|grid| &grid.region));
+            let series = signals.spec.series.iter().filter(|series| series.rate == Varying::GridIntensity);
+            signalled.extend(series.map(|series| &series.name));
+        }
+        for names in &by_cluster {
+            let first = names.iter().position(|name| is_like(&self.name, name)).unwrap_or(0);
+            found.extend(names[..first].iter().filter(|name| signalled.contains(*name)).cloned());
+        }
+        Ok(found)
     }
 
     /// Returns the known names that match, or an error that lists them.
