@@ -112,7 +112,12 @@ impl Consensus {
     /// Returns a command with a new key and the current time.
     pub fn command(&self, change: Change) -> Command {
         let number = self.commands.fetch_add(1, Ordering::Relaxed);
-        Command::new(format!("{}-{number}", self.prefix), Timestamp::now(), change)
+        Command::new(format!("{}-{number}", self.prefix), self.now(), change)
+    }
+
+    /// Returns the time for commands and decisions: that of the wall clock, without a jump forward that is not recorded yet.
+    pub fn now(&self) -> Timestamp {
+        self.raft.now()
     }
 
     /// Returns the state after the newest command that is applied here.

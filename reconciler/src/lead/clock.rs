@@ -1,9 +1,9 @@
-//! Sets the time of the Knowledge Base back to the clock of this lead, while it leads.
+//! Sets the time of the Knowledge Base back or forward to the clock of this lead, while it leads.
 
 use std::time::Duration;
 
 use jiff::Timestamp;
-use qonnect_core::knowledge::Change;
+use qonnect_core::knowledge::{AHEAD_MAX, Change};
 
 use crate::consensus::Consensus;
 
@@ -14,13 +14,17 @@ pub(super) async fn run(consensus: Consensus) {
     let mut is_logged = false;
     loop {
         tokio::time::sleep(PAUSE).await;
-        let (leadership, knowledge) = (*consensus.leadership().borrow(), consensus.knowledge());
-        let to = Timestamp::now();
-        let Some(leadership) = leadership.filter(|_| knowledge.is_ahead_of(to) || knowledge.has_returned(to))
-        else {
+        let leadership = *consensus.leadership().borrow();
+        let Some(leadership) = leadership else { continue };
+        let (knowledge, to) = (consensus.knowledge(), Timestamp::now());
+        let change = if knowledge.is_ahead_of(to) || knowledge.has_returned(to) {
+            Change::SetClock { to }
+        } else if to.duration_since(consensus.now()) > AHEAD_MAX {
+            Change::SkipTime { to }
+        } else {
             continue;
         };
-        let result = consensus.propose_as(leadership, consensus.command(Change::SetClock { to })).await;
+        let result = consensus.propose_as(leadership, consensus.command(change)).await;
         if let Some(error) = result.as_ref().err().filter(|_| !is_logged) {
             tracing::warn!(%error, "the time of the leads differs from this clock and cannot be corrected, will retry");
         }

@@ -1,4 +1,4 @@
-//! Sets the time of the Knowledge Base back when it is ahead of the leader's clock. Otherwise it would stand still until then.
+//! Follows the steps of the leader's clock. The time is set back, or it would stand still, and a jump forward counts for no wait.
 //!
 //! The leader cannot tell whether a clock was ahead before, or its own is behind now. So this has to be safe in both cases.
 //!
@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::{CommandResult, Knowledge};
 
 /// A smaller difference passes by itself. Right clocks differ by less.
-pub(crate) const AHEAD_MAX: SignedDuration = SignedDuration::from_mins(1);
+pub const AHEAD_MAX: SignedDuration = SignedDuration::from_mins(1);
 
 /// How many steps back are remembered. That of a clock which was far ahead is never undone, so the oldest one is dropped.
 const SET_BACKS_MAX: usize = 8;
@@ -90,6 +90,27 @@ impl Knowledge {
              have ended"
         );
         self.tell(EventSeverity::Warning, "ClockSetBack", "fleet".into(), message);
+        CommandResult::Done
+    }
+
+    /// Sets the time forward, and all waits with it.
+    ///
+    /// Tokens keep their end: the time may really have passed, as on a machine that has slept.
+    pub(super) fn skip_time(&mut self, to: Timestamp) -> CommandResult {
+        if to <= self.now {
+            return CommandResult::Unchanged;
+        }
+        let from = std::mem::replace(&mut self.now, to);
+        let step = to.duration_since(from);
+        self.set_backs.retain(|back| !back.is_undone_at(to));
+        self.correct_times(|time| *time = time.checked_add(step).unwrap_or(Timestamp::MAX));
+        // A decision that is not recorded yet has deadlines of the old time.
+        self.renewed = self.index;
+        let message = format!(
+            "the time of the leads was {from:.0}, and the clock of the leader says {to:.0}: check the clocks of all leads; waits do \
+             not count this jump"
+        );
+        self.tell(EventSeverity::Warning, "ClockJumped", "fleet".into(), message);
         CommandResult::Done
     }
 
@@ -218,6 +239,24 @@ mod tests {
         for after in [planned_on, knowledge.snapshot()] {
             assert_eq!((&after.clusters, &after.placements), (&before.clusters, &before.placements));
         }
+    }
+
+    #[test]
+    fn a_jump_forward_ends_no_wait_and_neither_does_its_correction() {
+        let mut knowledge = waiting();
+        apply(&mut knowledge, LATE, invite(LATE + 100));
+        let planned_on = knowledge.index;
+        apply(&mut knowledge, LATE + 10, Change::SkipTime { to: at(2 * LATE + 10) });
+        let deadline = |knowledge: &Knowledge| {
+            knowledge.placements["shop"].spec.components["web"].moving.as_ref().unwrap().deadline
+        };
+        assert_eq!((knowledge.now, knowledge.clusters["fog"].since), (at(2 * LATE + 10), at(2 * LATE)));
+        assert_eq!(deadline(&knowledge), at(2 * LATE + 600));
+        assert!(planned_on < knowledge.renewed, "an older decision could still be recorded");
+        assert_eq!(apply(&mut knowledge, 2 * LATE + 10, enrol()), CommandResult::NotFound);
+
+        apply(&mut knowledge, LATE + 10, Change::SetClock { to: at(LATE + 10) });
+        assert_eq!((knowledge.clusters["fog"].since, deadline(&knowledge)), (at(LATE + 10), at(LATE + 600)));
     }
 
     #[test]

@@ -2,10 +2,12 @@
 
 use std::sync::{Arc, OnceLock};
 
+use jiff::Timestamp;
 use qonnect_core::knowledge::{Knowledge, Level};
 use tokio::sync::watch;
 
 use super::checkpoint::Checkpoints;
+use super::clock::Clock;
 use super::transport::PeerIdentity;
 use crate::identity::principal::Principal;
 
@@ -14,11 +16,17 @@ use crate::identity::principal::Principal;
 pub(super) struct Known {
     state: Arc<OnceLock<watch::Receiver<Arc<Knowledge>>>>,
     pub(super) checkpoints: Checkpoints,
+    pub(super) clock: Clock,
 }
 
 impl Known {
     pub(super) fn open(&self, knowledge: watch::Receiver<Arc<Knowledge>>) {
         self.state.set(knowledge).ok();
+    }
+
+    /// Returns the time for a new command.
+    pub(super) fn now(&self) -> Timestamp {
+        self.state.get().map_or_else(Timestamp::now, |knowledge| self.clock.now(&knowledge.borrow()))
     }
 
     /// Returns the level of the group, which all its leads have to be able to read.

@@ -5,6 +5,7 @@ use std::future::Future;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use jiff::Timestamp;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::type_config::alias::WatchReceiverOf;
 use openraft::vote::RaftLeaderId;
@@ -22,6 +23,7 @@ use super::group::{Group, Timers};
 use super::leadership::{Note, RaftLeadership};
 
 mod checkpoint;
+mod clock;
 mod disk;
 mod log;
 mod machine;
@@ -172,6 +174,7 @@ impl Raft {
         let (leader_sender, leader) = watch::channel(None);
         threads.handle().spawn(follow(raft.metrics(), leadership_sender, leader_sender));
         threads.handle().spawn(complete_changes(raft.clone(), leadership.clone()));
+        threads.handle().spawn(connections.known().clock.clone().follow(knowledge.clone(), leader.clone()));
         let (led, comparison) = Default::default();
         Ok(Self {
             raft,
@@ -186,6 +189,10 @@ impl Raft {
             threads,
             folder,
         })
+    }
+
+    pub(super) fn now(&self) -> Timestamp {
+        self.connections.known().now()
     }
 
     /// Writes a command as the leader; see [`write`].

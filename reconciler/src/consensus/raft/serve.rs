@@ -4,7 +4,6 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use jiff::Timestamp;
 use openraft::raft::ReadPolicy;
 use openraft::type_config::alias::SnapshotOf;
 use qonnect_core::knowledge::Level;
@@ -126,7 +125,7 @@ impl PeerServer {
             }
             Request::JoinState => Response::JoinState(self.join_state().await),
             Request::Propose(mut command) => {
-                command.restamp(Timestamp::now());
+                command.restamp(self.connections.known().now());
                 match write(raft, &self.connections, Arc::new(command), None).await {
                     Ok((answer, index)) => Response::Written { answer, index },
                     Err(Error::NotLeader { leader }) => Response::NotLeader { leader },
