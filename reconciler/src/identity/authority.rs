@@ -7,7 +7,9 @@ use std::time::Duration;
 use anyhow::{Context as _, bail, ensure};
 use jiff::{SignedDuration, Timestamp};
 use qonnect_schema::units::Span;
-use rcgen::{CertificateSigningRequestParams, Issuer, KeyPair, PublicKeyData as _};
+use rcgen::{
+    CertificateParams, CertificateSigningRequestParams, Issuer, KeyPair, PublicKeyData as _, date_time_ymd,
+};
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -119,7 +121,7 @@ impl Authority {
                 let sign = move || {
                     let Requested { request: mut signed, issued, .. } = requested;
                     // Nothing but the key is taken from the request.
-                    signed.params = leaf(&request, validity)?;
+                    signed.params = backdated(leaf(&request, validity)?, &certificate);
                     signed.params.serial_number = Some(rcgen::SerialNumber::from(dates::serial(issued)?));
                     Ok(signed.signed_by(&issuer(&certificate, &key)?).context("cannot sign")?.pem())
                 };
@@ -172,7 +174,8 @@ impl OwnCertificate {
         }
         let pair = KeyPair::generate().context("cannot make a key")?;
         let issuer = issuer(&authority.certificate, key)?;
-        let signed = leaf(&request, validity)?.signed_by(&pair, &issuer).context("cannot sign")?;
+        let params = backdated(leaf(&request, validity)?, &authority.certificate);
+        let signed = params.signed_by(&pair, &issuer).context("cannot sign")?;
         let folder = self.certificate.parent().context("the certificate has no folder")?;
         std::fs::create_dir_all(folder).with_context(|| format!("cannot make {}", folder.display()))?;
         // A reader between the two writes finds a key that does not fit, and keeps what it has.
@@ -186,7 +189,7 @@ impl OwnCertificate {
         let is_newer = |path: &Path| path.metadata().and_then(|metadata| metadata.modified());
         let fits_authority = is_newer(&self.certificate).ok() >= is_newer(authority).ok();
         let half = SignedDuration::try_from(validity / 2).unwrap_or_default();
-        // One that ends too late was issued by a clock that was ahead, and may not be valid yet.
+        // One that ends too late was issued by a clock that was ahead.
         let left = half..half * 2 + SignedDuration::from_hours(1);
         let has_time =
             dates::end(&der).is_some_and(|end| left.contains(&end.duration_since(Timestamp::now())));
@@ -197,6 +200,15 @@ impl OwnCertificate {
             key.is_some_and(|(key, provider)| CertifiedKey::from_der(vec![der], key, provider).is_ok());
         has_key && fits_authority && has_time && has_names
     }
+}
+
+/// Lets a certificate begin when its authority does, so that it is valid even if the clock of this lead is ahead.
+fn backdated(mut params: CertificateParams, authority: &Path) -> CertificateParams {
+    if let Some(begin) = CertificateDer::from_pem_file(authority).ok().and_then(|der| dates::begin(&der)) {
+        let begin = date_time_ymd(1970, 1, 1) + Duration::from_secs(begin.as_second().unsigned_abs());
+        params.not_before = params.not_before.min(begin);
+    }
+    params
 }
 
 fn issuer(certificate: &Path, key: &Path) -> anyhow::Result<Issuer<'static, KeyPair>> {
@@ -251,10 +263,53 @@ async fn run(
 
 #[cfg(test)]
 mod tests {
+    use qonnect_core::knowledge::{Change, Command, Knowledge};
     use serde_json::json;
 
     use super::*;
     use crate::identity::issue::issue;
+
+    /// Returns an authority that began in 2020.
+    fn old_authority(folder: &Path) -> Authority {
+        let (key, mut params) = (KeyPair::generate().unwrap(), CertificateParams::default());
+        params.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+        params.not_before = date_time_ymd(2020, 1, 1);
+        std::fs::write(folder.join("ca.pem"), params.self_signed(&key).unwrap().pem()).unwrap();
+        std::fs::write(folder.join("ca.key"), key.serialize_pem()).unwrap();
+        let files = json!({"certificate": folder.join("ca.pem"), "key": folder.join("ca.key")});
+        serde_json::from_value(files).unwrap()
+    }
+
+    fn requested() -> Requested {
+        let request = CertificateParams::default().serialize_request(&KeyPair::generate().unwrap()).unwrap();
+        Requested::read(&request.pem().unwrap()).unwrap()
+    }
+
+    #[tokio::test]
+    async fn certificates_begin_with_their_authority_whatever_the_clock_says() {
+        let folder = tempfile::tempdir().unwrap();
+        let authority = old_authority(folder.path());
+        let own = OwnCertificate::in_folder(&folder.path().join("tls"));
+        own.provide(&authority, "lead-1", &[]).unwrap();
+        let signed = authority.sign(&Principal::Admin, requested()).await.unwrap();
+        for pem in [signed, std::fs::read_to_string(&own.certificate).unwrap()] {
+            let begin = dates::begin(&CertificateDer::from_pem_slice(pem.as_bytes()).unwrap());
+            assert_eq!(begin.unwrap().to_string(), "2020-01-01T00:00:00Z");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_revocation_between_the_check_and_the_signature_covers_the_certificate() {
+        let folder = tempfile::tempdir().unwrap();
+        let (mut knowledge, now) = (Knowledge::default(), Timestamp::from_second(1_000).unwrap());
+        knowledge.apply(1, &Command::new("1".into(), now, Change::ReleaseBrake));
+        let checked = requested().issued_at(knowledge.issue_time("admin"));
+        knowledge.apply(2, &Command::new("2".into(), now, Change::Revoke { owner: "admin".into() }));
+
+        let signed = old_authority(folder.path()).sign(&Principal::Admin, checked).await.unwrap();
+        let issued = dates::issued(&CertificateDer::from_pem_slice(signed.as_bytes()).unwrap());
+        assert!(issued.is_some() && knowledge.is_revoked("admin", issued), "{issued:?}");
+    }
 
     #[test]
     fn a_lead_replaces_its_certificate_if_its_key_or_its_name_does_not_fit() {

@@ -1,6 +1,6 @@
 //! Finds out when a certificate was issued and when it ends.
 //!
-//! `qonnect certs` lets certificates begin a day early, because clocks differ. So it writes the time of issue into the serial number.
+//! Certificates begin at least a day early, because clocks differ. So the time of issue is in the serial number.
 
 use jiff::Timestamp;
 use rustls::pki_types::CertificateDer;
@@ -28,6 +28,11 @@ pub(crate) fn issued(certificate: &CertificateDer<'_>) -> Option<Timestamp> {
         }
         _ => timestamp(&certificate.validity.not_before),
     }
+}
+
+/// Returns when the validity of a certificate begins.
+pub(super) fn begin(certificate: &CertificateDer<'_>) -> Option<Timestamp> {
+    timestamp(&Certificate::from_der(certificate).ok()?.tbs_certificate.validity.not_before)
 }
 
 /// Returns when a certificate ends.
