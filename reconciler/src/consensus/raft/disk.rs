@@ -79,10 +79,18 @@ pub(super) struct Disk {
 
 impl Disk {
     pub(super) fn open(path: &Path) -> Result<Self, Error> {
+        Self::open_durably(path, &mut |folder| File::open(folder)?.sync_all())
+    }
+
+    /// Opens the log, and makes its name durable with `sync`, which syncs a folder.
+    pub(super) fn open_durably(
+        path: &Path,
+        sync: &mut dyn FnMut(&Path) -> io::Result<()>,
+    ) -> Result<Self, Error> {
         let disk = Self::open_with(path, |builder| builder.create(path), end)?;
         // Syncing a new file does not sync its name, nor that of its new folder. A loss of power could take the log with its votes.
         for folder in [path.with_file_name("."), path.with_file_name("..")] {
-            let synced = File::open(&folder).and_then(|folder| folder.sync_all());
+            let synced = sync(&folder);
             synced.map_err(|source| Error::Io { path: folder, source })?;
         }
         Ok(disk)

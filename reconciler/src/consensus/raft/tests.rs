@@ -16,6 +16,7 @@ use qonnect_core::knowledge::{Change, Command};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
 
+use super::disk::Disk;
 use super::log::{Log, decode};
 use super::machine::Machine;
 use super::types::{Member, Types};
@@ -66,6 +67,23 @@ async fn written(path: &Path) -> Content {
     let content = content(&mut log).await.unwrap();
     log.close().await;
     content
+}
+
+#[test]
+fn a_new_log_counts_only_once_its_folder_and_the_one_above_are_synced() {
+    let data = tempfile::tempdir().unwrap();
+    let path = Folder::open(data.path()).unwrap().log();
+    let mut synced = Vec::new();
+    let opened = Disk::open_durably(&path, &mut |folder| {
+        assert!(path.exists());
+        synced.push(folder.canonicalize()?);
+        Ok(())
+    });
+    let data = data.path().canonicalize().unwrap();
+    assert!(opened.is_ok());
+    assert_eq!(synced, [data.join("knowledge"), data.clone()]);
+    let full = Disk::open_durably(&data.join("other.redb"), &mut |_| Err(std::io::Error::other("full")));
+    assert!(full.is_err());
 }
 
 #[test]
