@@ -45,7 +45,7 @@ pub struct Candidate {
     pub distrust: Option<String>,
     /// The applications that have errors.
     pub faulty: BTreeSet<String>,
-    /// Those whose errors depend on what ran before: about an object, a node port, a wide host, a quota or a kind.
+    /// Those whose errors depend on what ran before: about an object, a node port, a wide host, a quota, unbounded pods or a kind.
     pub conflicting: BTreeMap<String, Arc<ApplicationSource>>,
     /// The consents to removals in the history of the commit. A consent that was already in the history of an earlier good
     /// revision is used up.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::clusters::{clusters_max, fits};
+use super::clusters::clusters_max;
 use crate::documents::application::Division;
 use crate::documents::tenant::Quota;
 use crate::manifest::{Manifest, ObjectId, scale_target};
@@ -12,12 +12,16 @@ use crate::scheduling::requests;
 use crate::units::{Bytes, Cpu};
 use crate::{Application, Cluster, Tenant, kinds};
 
+mod bounds;
+
+pub use bounds::{UNBOUNDED, Unbounded, unbounded};
+
 /// The code of findings about quotas.
 pub const OVER_QUOTA: &str = "over-quota";
 
 /// The way out of an exceeded quota.
 pub const HELP: &str = "request less, or let the owner of the tenant raise its `quota`; Jobs count with their `parallelism`, \
-                        autoscalers with their maximum, and `division: all` on every cluster";
+                        autoscalers with their maximum, DaemonSets on every declared node, and `division: all` on every cluster";
 
 /// The most replicas of a ScaledObject of KEDA that names no maximum.
 const KEDA_REPLICAS_MAX: u64 = 100;
@@ -76,6 +80,8 @@ pub fn admit(tenant: &Tenant, mut demands: Vec<Demand<'_>>) -> Admission {
 }
 
 /// Returns the most that the pods of an application can request on all clusters together.
+///
+/// What is [`unbounded`] counts once on each cluster.
 pub fn requested(
     application: &Application,
     manifests: &BTreeMap<String, Vec<Manifest>>,
@@ -83,17 +89,12 @@ pub fn requested(
 ) -> Requested {
     let scalers: Vec<_> =
         manifests.values().flatten().filter_map(|manifest| scaler(&manifest.object)).collect();
-    let regions = &application.spec.constraints.regions;
-    let is_allowed = |cluster: &Cluster| {
-        regions.is_empty() || cluster.spec.region.as_ref().is_some_and(|region| regions.contains(region))
-    };
     let mut sum: Requested = [0; 3];
     for component in &application.spec.components {
-        let possible =
-            || clusters.values().filter(|cluster| is_allowed(cluster) && fits(component, cluster)).count();
+        let possible = bounds::possible(application, component, clusters);
         let copies = match component.is_divided() {
             true => {
-                let possible = possible().max(1);
+                let possible = possible.len().max(1);
                 u64::from(clusters_max(component, possible)).clamp(1, possible as u64)
             }
             false => 1,
@@ -105,7 +106,10 @@ pub fn requested(
                 continue;
             };
             let is_divided = !everywhere && kinds::divisible_replicas(object).is_some();
-            let written = pods(&id, object).saturating_mul(if is_divided { 1 } else { copies });
+            let written = match bounds::is_daemon_set(&id) {
+                true => bounds::daemons(template, &possible, copies),
+                false => pods(&id, object).saturating_mul(if is_divided { 1 } else { copies }),
+            };
             // Each cluster gets the whole autoscaler.
             let scaled =
                 scalers.iter().filter(|(target, _)| target.kind == id.kind && target.name == id.name);
@@ -126,14 +130,16 @@ fn scaler(object: &Value) -> Option<(ObjectId, u64)> {
     Some((target, most.unwrap_or(KEDA_REPLICAS_MAX)))
 }
 
-/// Returns how many pods a workload runs at once. A DaemonSet counts as one, because the documents do not tell its nodes.
+/// Returns how many pods a workload runs at once.
 fn pods(id: &ObjectId, object: &Value) -> u64 {
     let of_job = |spec: &Value| {
         spec["parallelism"].as_u64().unwrap_or(1).min(spec["completions"].as_u64().unwrap_or(u64::MAX))
     };
     match (id.group.as_str(), id.kind.as_str()) {
         ("batch", "Job") => of_job(&object["spec"]),
-        ("batch", "CronJob") => of_job(&object["spec"]["jobTemplate"]["spec"]),
+        ("batch", "CronJob") => {
+            of_job(&object["spec"]["jobTemplate"]["spec"]).saturating_mul(bounds::runs(object).unwrap_or(1))
+        }
         _ => kinds::replicas(object).or(object["spec"]["replicas"].as_u64()).unwrap_or(1),
     }
 }

@@ -8,7 +8,7 @@ use qonnect_schema::diagnostic::{Diagnostic, Severity};
 use qonnect_schema::layout;
 use qonnect_schema::revision::ApplicationSource;
 use qonnect_schema::revision::hosts::WIDE_HOST;
-use qonnect_schema::revision::quota::OVER_QUOTA;
+use qonnect_schema::revision::quota::{OVER_QUOTA, UNBOUNDED};
 use qonnect_schema::scope::CLUSTER_SCOPED;
 
 use super::{Candidate, Effective};
@@ -31,7 +31,7 @@ pub(super) fn settle(candidate: &Candidate, before: Option<&Effective>, knowledg
     let (forbidden, validated): (Vec<_>, Vec<_>) = validated
         .into_iter()
         .filter(|finding| finding.code != OVER_QUOTA)
-        .partition(|finding| [WIDE_HOST, CLUSTER_SCOPED].contains(&finding.code.as_str()));
+        .partition(|finding| [WIDE_HOST, CLUSTER_SCOPED, UNBOUNDED].contains(&finding.code.as_str()));
     claims.hold_unless_running(&mut candidate, forbidden);
     // An application that is held goes back to a version with other claims. Each round holds one more, so the loop ends.
     loop {

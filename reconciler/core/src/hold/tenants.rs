@@ -6,7 +6,7 @@ use std::sync::Arc;
 use qonnect_schema::diagnostic::{Diagnostic, Severity};
 use qonnect_schema::manifest::ObjectId;
 use qonnect_schema::revision::quota::{self, Demand};
-use qonnect_schema::revision::{ApplicationSource, hosts};
+use qonnect_schema::revision::{ApplicationSource, Revision, hosts};
 use qonnect_schema::{layout, scope};
 use serde_json::Value;
 
@@ -51,7 +51,7 @@ impl Claims<'_> {
         report(candidate, findings);
     }
 
-    /// Holds the applications of these findings about wide hosts and cluster-scoped kinds, unless they add no host or no such object.
+    /// Holds the applications of these findings about wide hosts, unbounded pods and cluster-scoped kinds, unless they add no host or no such object.
     pub(super) fn hold_unless_running(&self, candidate: &mut Candidate, mut findings: Vec<Diagnostic>) {
         if findings.is_empty() {
             return;
@@ -63,9 +63,11 @@ impl Claims<'_> {
         for finding in &mut findings {
             let name = finding.application.as_deref().unwrap_or_default();
             let Some(new) = candidate.revision.applications.get(name) else { continue };
-            let adds_nothing = |old: Arc<ApplicationSource>| match finding.code == hosts::WIDE_HOST {
-                true => hosts::of(new).is_subset(&hosts::of(&old)),
-                false => foreign(new, &defined, listed).is_subset(&foreign(&old, &defined, listed)),
+            let uncounted = |source: &ApplicationSource| unbounded(name, source, &candidate.revision);
+            let adds_nothing = |old: Arc<ApplicationSource>| match finding.code.as_str() {
+                hosts::WIDE_HOST => hosts::of(new).is_subset(&hosts::of(&old)),
+                quota::UNBOUNDED => uncounted(new).is_subset(&uncounted(&old)),
+                _ => foreign(new, &defined, listed).is_subset(&foreign(&old, &defined, listed)),
             };
             if self.has_its_claims(name) || self.source(name).is_some_and(adds_nothing) {
                 finding.severity = Severity::Warning;
@@ -77,6 +79,12 @@ impl Claims<'_> {
 
 fn objects(source: &ApplicationSource) -> impl Iterator<Item = &Value> {
     source.manifests.values().flatten().map(|manifest| &manifest.object)
+}
+
+/// Returns the objects of an application whose pods the quota of its tenant cannot count.
+fn unbounded(name: &str, source: &ApplicationSource, revision: &Revision) -> BTreeSet<ObjectId> {
+    let Some(tenant) = revision.tenant(name) else { return BTreeSet::new() };
+    quota::unbounded(tenant, &source.application, &source.manifests, &revision.clusters).into_keys().collect()
 }
 
 /// Returns the objects of `defined` cluster-scoped kinds that neither `fleet.yaml` lists nor the application defines.

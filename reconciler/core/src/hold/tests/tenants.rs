@@ -139,6 +139,26 @@ fn a_wide_host_holds_only_an_application_that_did_not_serve_it() {
 }
 
 #[test]
+fn unbounded_pods_hold_only_an_application_that_did_not_have_them() {
+    let cron_job = |commit: &str, policy: &str| {
+        let job = json!({"spec": {"template": {"spec": {"containers": []}}}});
+        let spec = json!({"schedule": "* * * * *", "concurrencyPolicy": policy, "jobTemplate": job});
+        with(
+            "a",
+            commit,
+            json!({"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "web"}, "spec": spec}),
+        )
+    };
+    let second = with_error("unbounded-pods", cron_job("r2", "Allow"), two_pods(of("r2", &[])));
+    for (policy, verdict) in [("Allow", Verdict::Accepted), ("Forbid", Verdict::Held)] {
+        let before = first(&two_pods(of("r1", &[&cron_job("r1", policy)])));
+        let record = judge(&second, Some(&before), &Knowledge::default()).record;
+        assert_eq!((record.verdict, record.findings.len()), (verdict, 1));
+    }
+    assert_eq!(names_of(&Effective::restored(second, BTreeMap::new(), &placed("a", "fog"))), ["a"]);
+}
+
+#[test]
 fn the_cluster_scoped_kind_of_another_application_holds_only_one_that_adds_such_an_object() {
     let definition = json!({
         "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": {"name": "issuers.pki.org"},
