@@ -116,6 +116,7 @@ async fn no_encrypted_page_fails_while_components_move() {
     println!("relayed_move_failed_requests 0 of {}", visitors.seen().pages);
 
     // Nodes go on trying the address of a lost cluster for two minutes. The proxies try again at once, so pages fail for some seconds only.
+    // The Service `reviews` has no endpoints meanwhile. `real-clusters/node.sh` keeps kube-proxy from remembering calls in that gap.
     bookinfo.world.checkout.edit(APPLICATION, "reviews: fog, ", "");
     bookinfo.world.push("reviews may run anywhere").await;
     let known = visitors.seen().copies.len();
