@@ -282,6 +282,159 @@ withFleet('a fleet of 1,000 clusters and 10,000 components fits on the page', fl
   await page.context().close();
 });
 
+/** Opens a view and waits for its answers. The page ends with the test. */
+async function view(server, address, run) {
+  const page = await open(browser, server.url + address);
+  await settled(page);
+  await run(page);
+  assert.deepEqual(page.problems, []);
+  await page.context().close();
+}
+
+/** Returns a fleet with these samples: the minutes before now, then cost and carbon per hour with and without moves. */
+const sampled = (samples, change = () => {}) => () => {
+  const fleet = fleets.priced();
+  fleet.history = samples.map(([minutes, cost, unmovedCost, carbon = 1, unmovedCarbon = 1]) => ({
+    time: new Date(Date.now() - minutes * 60_000).toISOString(),
+    tiers: { cloud: { placed: 4, cost, energy: 0.01, carbon } },
+    unmoved: { placed: 4, cost: unmovedCost, energy: 0.01, carbon: unmovedCarbon },
+  }));
+  change(fleet);
+  return fleet;
+};
+
+/** Ten hourly samples. After the last one nothing was recorded, so it counts for two hours: eleven in all. */
+const hours = (...values) => Array.from({ length: 10 }, (_, hour) => [(14 - hour) * 60, ...values]);
+
+withFleet('a saving is an estimate with its currency and period', sampled(hours(3, 4)), (server) =>
+  view(server, '/cost', async (page) => {
+    assert.equal(await text(page, '.answer'), 'In 11 h, moving has saved an estimated 11.00 USD in costs.');
+    assert.match(
+      await text(page, '.savings'),
+      /^Estimate from .+ to .+[^]*Cost\s+33\.00 USD\s+44\.00 USD\s+11\.00 USD less \(25\.0 %\)/,
+    );
+  }),
+);
+
+withFleet(
+  'a failover of seconds does not decide the saving of a young fleet',
+  sampled([
+    [1, 0.00175, 0.0035],
+    [0.8, 6.8, 0.0035],
+    [0.2, 0.00175, 0.0035],
+  ]),
+  (server) =>
+    view(server, '/cost', async (page) => {
+      assert.equal(
+        await text(page, '.answer'),
+        'At the present rates, moving saves an estimated 1.28 USD in costs a month.',
+      );
+    }),
+);
+
+withFleet(
+  'a move for carbon that costs more is called that, without a percentage of a tiny base',
+  sampled(hours(2, 0.001, 100, 300), (fleet) => (fleet.lists.applications[0].objectives = { carbon: 1, cost: 0 })),
+  (server) =>
+    view(server, '/cost', async (page) => {
+      assert.equal(
+        await text(page, '.answer'),
+        'In 11 h, moving has saved an estimated 2.2 kg CO₂e, but has added 21.99 USD in costs. ' +
+          'Applications weigh carbon, and a move for such an objective can cost more.',
+      );
+      assert.match(await text(page, '.savings tbody tr'), /21\.99 USD more$/);
+    }),
+);
+
+withFleet('no saving is claimed from a guessed or stale rate', sampled(hours(3, 4, 1, 2), fleets.doubtful), (server) =>
+  view(server, '/cost', async (page) => {
+    assert.equal(await text(page, '.answer'), 'No saving can be estimated yet.');
+    assert.match(await text(page, '.savings'), /the price of fog-cost is a guess[^]*intensity of fog-cost is stale/);
+    const known = fleets.priced().lists.rates.find((rate) => rate.key === 'fog-cost/price');
+    server.change('rates', [known]);
+    await page.waitForSelector('.answer:text-is("In 11 h, moving has saved an estimated 11.00 USD in costs.")');
+  }),
+);
+
+withFleet('rates show their source, age, forecast and credit, and doubted ones come first', fleets.doubtful, (server) =>
+  view(server, '/cost', async (page) => {
+    assert.match(await text(page, '.rates .message'), /price of fog-cost is a guess\. To fix it: write price: 0\.1 in/);
+    assert.match(await text(page, '.rates tbody tr'), /fog-cost\s+Grid intensity DE\s+338 g CO₂e\/kWh\s+Stale\s+feed energyCharts\s+3 h/);
+    assert.match(await page.textContent('.rates .forecast title'), /lowest 120 g CO₂e\/kWh at .+, highest 350/);
+    assert.equal(await text(page, '.credits'), 'Data: Energy-Charts, CC BY 4.0');
+
+    // Each table of the view has its own order.
+    await page.click('.rates th button:text("Value")');
+    await page.waitForSelector('.rates th[aria-sort]:has-text("Value")');
+    assert.match(await text(page, 'th[aria-sort]'), /^Cost/);
+
+    await page.click('.rates .message a');
+    await page.waitForSelector('table[aria-label="Rates"][aria-rowcount="2"]');
+    await page.click('.rates tbody a');
+    await page.waitForSelector('.own-rates');
+    assert.match(await text(page, '.own-rates'), /^Price 1 USD\/h\s+Guess[^]*write price: 0\.1[^]*3 h old[^]*4 to 15 W/);
+  }),
+);
+
+withFleet('a stale feed needs a person until its rates are fresh', fleets.doubtful, (server) =>
+  view(server, '/', async (page) => {
+    assert.equal(await text(page, 'h1'), 'The feed energyCharts is stale');
+    assert.match(await text(page, '.figure:has-text("Cost")'), /guessed rates/);
+    server.change('rates', fleets.priced().lists.rates);
+    await page.waitForSelector('h1:text("All is well")');
+    assert.equal(await page.locator('.doubt').count(), 0);
+    await page.goto(`${server.url}/timeline`);
+    assert.equal(await page.getAttribute('tr:has-text("RatesUnknown") [data-item]', 'href'), '/cost?q=guess');
+  }),
+);
+
+for (const [name, fleet, unit] of [
+  ['small costs are shown by the month, in the currency of the fleet', fleets.priced, 'USD/month'],
+  ['with leads that have no currency and no rates, costs are plain numbers', fleets.demo, 'per month'],
+])
+  withFleet(name, fleet, (server) =>
+    view(server, '/', async (page) => {
+      assert.match(await text(page, '.figure:has-text("Cost")'), new RegExp(`1\\.28 ${unit}$`));
+      const addresses = ['/why', '/why/bookinfo/reviews', '/applications', '/applications/bookinfo'];
+      for (const address of [...addresses, '/what-if?drain=fog-cost', '/cost']) {
+        await page.goto(server.url + address);
+        await page.waitForSelector(`main:has-text("${unit}")`);
+      }
+      assert.equal(await page.locator('.rates').count(), fleet === fleets.demo ? 0 : 1);
+    }),
+  );
+
+withFleet(
+  'a component that stays because a gain is uncertain says so',
+  () => {
+    const fleet = fleets.priced();
+    const { score, others } = fleet.explain('bookinfo').spec.components.reviews;
+    const uncertain = { name: 'uncertain gain', raw: 1, unit: 'moves', value: score.total };
+    others.find((other) => other.score).score = { total: score.total * 1.5, terms: [uncertain] };
+    return fleet;
+  },
+  (server) =>
+    view(server, '/why/bookinfo/reviews', async (page) => {
+      assert.match(await text(page, '.answer'), /looks better, but that gain rests on uncertain rates/);
+      assert.match(await text(page, '.terms'), /Uncertain gain/);
+    }),
+);
+
+withFleet(
+  '5,000 clusters without a price are one line, and only a window of their rates is drawn',
+  () => {
+    const fleet = fleets.priced(fleets.made(5000, 100));
+    for (const rate of fleet.lists.rates) if (rate.rate === 'price') rate.trust = 'guess';
+    return fleet;
+  },
+  (server) =>
+    view(server, '/cost', async (page) => {
+      await page.waitForSelector('table[aria-label="Rates"][aria-rowcount="20001"]');
+      assert.match((await page.locator('.rates .message').allInnerTexts()).join('|'), /^The price of [^|]+ and 4997 more is a guess\.$/);
+      assert.ok((await page.locator('.rates tbody tr').count()) < 100);
+    }),
+);
+
 test('the browser asks for all modules at once', () => {
   const folder = new URL('../../reconciler/src/console/page/', import.meta.url);
   const html = readFileSync(new URL('index.html', folder), 'utf8');

@@ -58,6 +58,51 @@ function history(total) {
   });
 }
 
+/** Makes the rates of clusters. Each has a price, power, PUE and grid intensity, and none is guessed. */
+function rates(clusters) {
+  const catalog = { trust: 'estimate', source: 'catalog 2026-12' };
+  const forecast = Array.from({ length: 24 }, (_, hour) => [ago(-60 * (hour + 1)), hour > 5 && hour < 12 ? 120 : 350]);
+  return clusters.flatMap(({ name }) =>
+    [
+      { rate: 'price', of: '3 × m6i.xlarge', value: 0.23, unit: 'USD/h', ...catalog },
+      { rate: 'power', of: '3 × m6i.xlarge', value: 15, idle: 4, unit: 'W', ...catalog },
+      { rate: 'pue', value: 1.2, unit: '', trust: 'known', source: `clusters/${name}.yaml` },
+      {
+        rate: 'gridIntensity',
+        of: 'DE',
+        value: 338,
+        unit: 'gCO2e/kWh',
+        trust: 'known',
+        source: 'feed energyCharts',
+        time: ago(12.5),
+        credit: 'Energy-Charts, CC BY 4.0',
+        forecast,
+      },
+    ].map((rate) => ({ key: `${name}/${rate.rate}`, cluster: name, ...rate })),
+  );
+}
+
+/** Gives a fleet a currency and rates, which leads before 0.4.0 do not have. */
+export function priced(fleet = demo()) {
+  for (const total of fleet.lists.totals) total.currency = 'USD';
+  fleet.lists.rates = rates(fleet.lists.clusters);
+  return fleet;
+}
+
+/** A fleet in which a price is guessed and a feed is stale, on a cluster that runs components. */
+export function doubtful(fleet = priced()) {
+  const { cluster } = fleet.lists.placements[0];
+  const rate = (kind) => fleet.lists.rates.find((item) => item.key === `${cluster}/${kind}`);
+  const advice = `write \`price: 0.1\` in clusters/${cluster}.yaml`;
+  Object.assign(rate('price'), { trust: 'guess', value: 1, source: 'built-in default', advice });
+  Object.assign(rate('gridIntensity'), { trust: 'stale', time: ago(200), advice: 'look at the event FeedStale' });
+  const event = (id, reason, regarding, message) =>
+    fleet.lists.events.push({ key: String(id), id, time: ago(0.1), severity: 'Warning', reason, regarding, message });
+  event(9001, 'RatesUnknown', 'fleet', `the price of ${cluster} is a guess; ${advice}`);
+  event(9002, 'FeedStale', 'feed/energyCharts', 'the server answered 503');
+  return fleet;
+}
+
 /** Plans a change like the server, but simply: each component goes to its next best cluster. */
 function whatIf(fleet) {
   return (parameters) => {
@@ -404,10 +449,10 @@ export function made(size, components) {
   return fleet;
 }
 
-export const large = () => made(1000, 10_000);
+export const large = () => priced(made(1000, 10_000));
 export const huge = () => made(2000, 10_000);
 export const incident = () => made(1000, 2000);
-export const middle = () => made(48, 160);
+export const middle = () => doubtful(priced(made(48, 160)));
 
 /** A fleet before anything was pushed. */
 export const empty = () => ({
@@ -435,7 +480,7 @@ export const empty = () => ({
 
 /** The fleet of the demo, in which each text that strangers write tries to run a script. */
 export function hostile() {
-  const fleet = demo();
+  const fleet = priced();
   const evil = '<img src=x onerror="window.hacked=1"><script>window.hacked=1</script>';
   const address = 'javascript:window.hacked=1';
   const { clusters, placements, applications, events, revisions, decisions } = fleet.lists;
@@ -480,6 +525,9 @@ export function hostile() {
     outcome: { refused: evil },
     changes: [{ application: address, component: evil, from: evil, to: address, reason: evil }],
   });
+  const texts = { of: evil, unit: evil, source: evil, credit: address + evil, advice: `\`${evil}\` ${evil}` };
+  fleet.lists.rates.push({ ...fleet.lists.rates[3], key: 'evil', cluster: evil, trust: 'guess', ...texts });
+  for (const total of fleet.lists.totals) total.currency = evil;
   const { explain, details } = fleet;
   const own = explain('bookinfo').spec.components.reviews;
   fleet.explain = (name) =>

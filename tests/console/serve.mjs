@@ -1,5 +1,5 @@
 // A server for the page with a fleet that tests make up. It answers like `qonnect console`.
-// `node serve.mjs [demo|large|incident|hostile|empty] [PORT]` serves one to look at.
+// `node serve.mjs [demo|priced|doubtful|large|incident|hostile|empty] [PORT]` serves one to look at.
 import { createServer } from 'node:http';
 import { readFile } from 'node:fs/promises';
 import { extname } from 'node:path';

@@ -19,10 +19,11 @@ type Change = import('./openapi').PlaceChange;
 type Decision = Keyed & import('./openapi').Decision;
 type FleetEvent = Keyed & import('./openapi').Event;
 type Total = Keyed & import('./openapi').TotalView;
+type Rate = Keyed & import('./openapi').RateView;
 
 interface Lists {
   clusters: Cluster; applications: Application; placements: Placement; leads: Lead; brakes: Brake;
-  revisions: Revision; decisions: Decision; events: FleetEvent; totals: Total;
+  revisions: Revision; decisions: Decision; events: FleetEvent; totals: Total; rates: Rate;
 }
 interface ListMessage { list: keyof Lists; complete: boolean; changed: Keyed[]; deleted: string[] }
 interface LeadConnection { lead: string; reached: boolean; since: Time; message: string }

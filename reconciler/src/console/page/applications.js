@@ -1,7 +1,8 @@
 // Applications: where the components of one run, which calls which, and how long that takes.
+import { amounts } from './amounts.js';
 import { useAnswer } from './ask.js';
 import { applications, totals } from './fleet.js';
-import { amounts, command, count, names, number, short } from './format.js';
+import { command, count, names, number, short } from './format.js';
 import { Graph, calls } from './graph.js';
 import { byName, placements } from './moment.js';
 import { place } from './needs.js';
@@ -69,7 +70,7 @@ function One({ name }) {
     <dl class="figures">
       <${Figure} name="Components Ready" value=${number(application?.componentsReady ?? 0)}
         unit=${`of ${application?.components ?? mine.length}`} />
-      ${total && Object.entries(amounts).map(([key, { title, unit, of }]) => html`<${Figure} name=${title}
+      ${total && Object.entries(amounts([total.cost])).map(([key, { title, unit, of }]) => html`<${Figure} name=${title}
         value=${number(of(total[/** @type {keyof PerHour} */ (key)]))} unit=${unit} />`)}
     </dl>
     ${error && html`<${Failure} message=${error} />`}

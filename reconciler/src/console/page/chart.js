@@ -92,7 +92,7 @@ export function Chart({ label, samples, value, other, marks }) {
     const watch = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height: HEIGHT }));
     watch.observe(element);
     return () => (watch.disconnect(), chart.destroy());
-  }, [samples.length, samples.at(-1)?.at, marks.length, theme]);
+  }, [label, !other, samples.length, samples.at(-1)?.at, marks.length, theme]);
   const all = samples.map(value);
   const sample = at === null ? null : samples[at];
   const instead = sample && other?.(sample);

@@ -3,6 +3,7 @@ import { command, count, millis } from './format.js';
 import { clusterState, componentState, states } from './states.js';
 import { byCluster, moment } from './moment.js';
 import { Age, Command, State, Text, Time } from './parts.js';
+import { ClusterRates } from './rates.js';
 import { here, link } from './route.js';
 import { html } from './vendor.js';
 
@@ -39,6 +40,7 @@ export function ClusterDetails({ cluster }) {
         ${item.application}/${item.component}</a> <${State} state=${health} word=${word} /></li>`;
     })}</ul>
     ${there.length > LISTED && html`<a class="more" href=${link(['why'], { q: cluster.name })}>Show all ${there.length}</a>`}
+    ${moment.value === null && html`<${ClusterRates} cluster=${cluster.name} />`}
     ${moment.value === null && html`<h3>What you can do</h3>
       <ul class="actions">
         <li><a data-item href=${link(['what-if'], { drain: cluster.name })}>See what would move if you drained it</a></li>

@@ -12,6 +12,7 @@ const names = [
   'decisions',
   'events',
   'totals',
+  'rates',
 ];
 
 const known = new Map(names.map((name) => [name, { items: new Map(), version: signal(0), arrived: signal(false) }]));
@@ -40,6 +41,10 @@ export const revisions = live('revisions');
 export const decisions = live('decisions');
 export const events = live('events');
 export const totals = live('totals');
+export const rates = live('rates');
+
+/** Such as `USD`. Empty if the fleet names none, or if the leads are older than 0.4.0. */
+export const currency = computed(() => totals.value.find((total) => total.by === 'fleet')?.currency ?? '');
 
 /** True once the server has sent every list that the first view needs. */
 export const loaded = computed(() =>

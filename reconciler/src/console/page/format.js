@@ -32,17 +32,6 @@ export function aligned(values) {
 /** @param {number} value */
 export const signed = (value) => (value > 0 ? '+' : value < 0 ? '−' : '±') + number(Math.abs(value));
 
-/**
- * The three amounts that QONNECT adds up, each with the unit that people use for it. The currency is that of the prices
- * in the repository, which have none.
- * @type {Record<'cost' | 'energy' | 'carbon', { title: string, unit: string, of: (value: number) => number }>}
- */
-export const amounts = {
-  cost: { title: 'Cost', unit: 'per hour', of: (value) => value },
-  energy: { title: 'Power', unit: 'W', of: (value) => value * 1000 },
-  carbon: { title: 'Carbon', unit: 'g CO₂e/h', of: (value) => value },
-};
-
 /** Returns `1 cluster` or `3 clusters`. @param {number} count @param {string} noun @param {string} [plural] */
 export const count = (count, noun, plural = `${noun}s`) => `${whole.format(count)} ${count === 1 ? noun : plural}`;
 

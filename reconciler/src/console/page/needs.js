@@ -4,6 +4,7 @@ import { command, count, names, short } from './format.js';
 import { clusters, moment, placements } from './moment.js';
 import { link } from './route.js';
 import { clusterState, components } from './states.js';
+import { doubted } from './trust.js';
 import { computed } from './vendor.js';
 
 /**
@@ -244,6 +245,23 @@ function needsOfDecisions() {
   return found;
 }
 
+/** A feed is a problem from its event until no rate is stale. @returns {Need[]} */
+function needsOfFeeds() {
+  const last = new Map(
+    events.value.filter((event) => event.reason.startsWith('Feed')).map((event) => [event.regarding, event]),
+  );
+  const failing = [...last.values()].filter((event) => event.reason === 'FeedStale');
+  if (!failing.length || !doubted.value.some((rate) => rate.trust === 'stale')) return [];
+  return failing.map((event) => ({
+    key: `feed/${event.regarding}`,
+    state: 'suspect',
+    title: `The feed ${event.regarding.slice(event.regarding.indexOf('/') + 1)} is stale`,
+    detail: event.message,
+    command: 'qonnect get rates',
+    to: link(['cost'], { q: 'stale' }),
+  }));
+}
+
 /** The brake that freezes all moves. @type {{ readonly value: Brake | undefined }} */
 export const brake = computed(() => brakes.value.find((item) => !item.released));
 
@@ -276,5 +294,12 @@ function needsOfLeads() {
 export const needs = computed(() =>
   moment.value !== null
     ? [...needsOfComponents(), ...needsOfClusters()]
-    : [...needsOfLeads(), ...needsOfComponents(), ...needsOfClusters(), ...needsOfPushes(), ...needsOfDecisions()],
+    : [
+        ...needsOfLeads(),
+        ...needsOfComponents(),
+        ...needsOfClusters(),
+        ...needsOfPushes(),
+        ...needsOfDecisions(),
+        ...needsOfFeeds(),
+      ],
 );

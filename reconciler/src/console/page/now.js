@@ -1,13 +1,15 @@
 // Now: what is wrong, how widely, and who must act.
+import { amounts } from './amounts.js';
 import { ClusterDetails } from './cluster.js';
 import { decisions, totals } from './fleet.js';
-import { amounts, millis, names, number } from './format.js';
+import { millis, names, number } from './format.js';
 import { FleetMap } from './map.js';
-import { byName, clusters, moment, placements } from './moment.js';
+import { byCluster, byName, clusters, moment, placements } from './moment.js';
 import { needs } from './needs.js';
 import { Command, Empty, Figure, Glyph, Text, Time } from './parts.js';
 import { here, link, parameter } from './route.js';
 import { components } from './states.js';
+import { complaint, doubt } from './trust.js';
 import { html } from './vendor.js';
 import { verdict } from './verdict.js';
 
@@ -22,6 +24,13 @@ function Verdict() {
     <${Text} text=${more} /></p>`}</div></div>`;
 }
 
+/** Returns a link to the rates if an amount of the fleet rests on a guessed or stale one. @param {keyof PerHour} amount */
+function caveat(amount) {
+  const rate = doubt(amount, byCluster.value);
+  return rate && html`<a class="doubt" href=${link(['cost'], { q: rate.trust })} title=${complaint(rate)}>
+    ${rate.trust === 'stale' ? 'stale rates' : 'guessed rates'}</a>`;
+}
+
 function Figures() {
   const ready = clusters.value.filter((cluster) => cluster.status === 'Ready').length;
   const fleet = totals.value.find((total) => total.by === 'fleet');
@@ -29,8 +38,9 @@ function Figures() {
     <${Figure} name="Clusters Ready" value=${number(ready)} unit=${`of ${number(clusters.value.length)}`} />
     <${Figure} name="Components Ready" value=${number(components.value.ready.length)}
       unit=${`of ${number(placements.value.length)}`} />
-    ${fleet && moment.value === null && Object.entries(amounts).map(([key, { title, unit, of }]) => html`<${Figure}
-      name=${title} value=${number(of(fleet[/** @type {keyof PerHour} */ (key)]))} unit=${unit} />`)}
+    ${fleet && moment.value === null && Object.entries(amounts([fleet.cost])).map(([key, { title, unit, of }]) => html`<${Figure}
+      name=${title} value=${number(of(fleet[/** @type {keyof PerHour} */ (key)]))} unit=${unit}
+      note=${caveat(/** @type {keyof PerHour} */ (key))} />`)}
   </dl>`;
 }
 

@@ -1,5 +1,6 @@
 // A table that sorts, copies as text, and draws only the rows that are on the screen.
-import { aligned, amounts, count } from './format.js';
+import { amounts } from './amounts.js';
+import { aligned, count } from './format.js';
 import { copy } from './parts.js';
 import { go, here, parameter, url } from './route.js';
 import { html, useEffect, useLayoutEffect, useMemo, useRef, useState } from './vendor.js';
@@ -11,8 +12,8 @@ const SPARE = 12;
 
 /**
  * @template T
- * @typedef {{ name: string, title: string, kind?: string, text: (item: T) => string | number, cell?: (item: T) => unknown }} Column
- * `text` is what is copied and sorted by; `cell` what is shown, if that is more than the text.
+ * @typedef {{ name: string, title: string, kind?: string, text: (item: T) => string | number, cell?: (item: T) => unknown, order?: (item: T) => number }} Column
+ * `text` is what is copied and sorted by; `cell` what is shown, if that is more than the text. `order` sorts instead of the text.
  */
 
 /** Returns which rows are on the screen. @param {{ current: HTMLElement | null }} body @param {number} length */
@@ -60,16 +61,17 @@ function useStill(items) {
 
 /**
  * @template {{ key: string }} T
- * @param {{ label: string, items: T[], columns: Column<T>[], sort?: string }} properties `sort` names the column to sort by at first; `-cost` begins with the largest.
+ * @param {{ label: string, items: T[], columns: Column<T>[], sort?: string, sortParameter?: string }} properties
+ * `sort` names the column to sort by at first; `-cost` begins with the largest. A second table of a view needs its own `sortParameter` in the address.
  */
-export function Table({ label, items, columns, sort: first = '' }) {
-  const order = parameter('sort') || first;
+export function Table({ label, items, columns, sort: first = '', sortParameter = 'sort' }) {
+  const order = parameter(sortParameter) || first;
   const name = order.replace(/^-/, '');
   const column = columns.find((column) => column.name === name);
   const sorted = useMemo(() => {
     if (!column) return items;
     const sign = order.startsWith('-') ? -1 : 1;
-    const keyed = items.map((item) => /** @type {const} */ ([column.text(item), item]));
+    const keyed = items.map((item) => /** @type {const} */ ([(column.order ?? column.text)(item), item]));
     keyed.sort(
       ([a], [b]) =>
         sign *
@@ -111,7 +113,7 @@ export function Table({ label, items, columns, sort: first = '' }) {
         const now = column.name === name ? (order.startsWith('-') ? 'descending' : 'ascending') : undefined;
         const next = now === 'ascending' ? `-${column.name}` : column.name;
         return html`<th scope="col" class=${column.kind} aria-sort=${now}>
-          <button type="button" onClick=${() => go(here({ sort: next }), { replace: true })}>${column.title}</button></th>`;
+          <button type="button" onClick=${() => go(here({ [sortParameter]: next }), { replace: true })}>${column.title}</button></th>`;
       })}</tr></thead>
       <tbody ref=${body}>
         ${gap(from)}
@@ -126,13 +128,13 @@ export function Table({ label, items, columns, sort: first = '' }) {
 }
 
 /**
- * Returns the columns with what each item uses per hour.
+ * Returns the columns with what each item uses.
  * @template T
  * @param {T[]} items @param {(item: T) => PerHour | undefined} of
  * @returns {Column<T>[]}
  */
 export const columnsPerHour = (items, of) =>
-  Object.entries(amounts).map(([name, { title, unit, of: convert }]) => {
+  Object.entries(amounts(items.map((item) => of(item)?.cost ?? 0))).map(([name, { title, unit, of: convert }]) => {
     const value = (/** @type {T} */ item) => convert(of(item)?.[/** @type {keyof PerHour} */ (name)] ?? 0);
     const format = aligned(items.map(value));
     return {

@@ -23,6 +23,9 @@ const clusterStates = {
   ClusterUnknown: 'unknown',
 };
 
+/** The events about rates, each with the filter that finds those rates. @type {Record<string, string>} */
+const trusts = { RatesUnknown: 'guess', FeedStale: 'stale', FeedLost: 'estimate' };
+
 /** Returns where an event leads: to the cluster, component or application that it is about. @param {string} regarding */
 function subject(regarding) {
   const [kind, name, component] = regarding.split('/');
@@ -68,15 +71,16 @@ const entries = computed(() => {
     const state = clusterStates[item.reason];
     // A failover is already there as a move.
     if (!state && (item.severity !== 'Warning' || item.reason === 'ComponentFailedOver')) continue;
+    const ofRates = trusts[item.reason];
     const name = item.regarding.slice(item.regarding.indexOf('/') + 1);
     all.push({
       key: `event/${item.id}`,
       time: millis(item.time),
       lane: state ? 'Clusters' : 'Problems',
-      state: state ?? 'stalled',
+      state: state ?? (ofRates ? 'suspect' : 'stalled'),
       what: item.reason,
       text: `${name}: ${item.message}`,
-      to: subject(item.regarding),
+      to: ofRates ? link(['cost'], { q: ofRates }) : subject(item.regarding),
     });
   }
   return all.sort((a, b) => b.time - a.time);

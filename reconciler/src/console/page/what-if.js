@@ -1,7 +1,8 @@
 // What if: what would move, and what it would cost, if a cluster were drained, lost or had another price.
+import { amounts } from './amounts.js';
 import { useAnswer } from './ask.js';
-import { leadConnection } from './fleet.js';
-import { amounts, command, count, minute, number, signed } from './format.js';
+import { currency, leadConnection } from './fleet.js';
+import { command, count, minute, number, signed } from './format.js';
 import { byCluster, clusters } from './moment.js';
 import { Command, Empty, Failure, Glyph, Text, Waiting } from './parts.js';
 import { go, here, link, url } from './route.js';
@@ -55,7 +56,7 @@ function Form() {
     <datalist id="clusters">${clusters.value.map((cluster) => html`<option key=${cluster.name}
       value=${cluster.name} />`)}</datalist>
     ${kind === 'price' && html`<label>to <input class="field short-field" name="price" type="number" min="0" step="any"
-      value="0.1" required /> for a node and hour</label>`}
+      value="0.1" required /> ${currency.value} for a node and hour</label>`}
     <button class="button" type="submit">Show</button>
     ${problem && html`<span role="alert">${problem}</span>`}
   </form>`;
@@ -64,7 +65,7 @@ function Form() {
 /** The totals before and after, side by side. @param {{ report: PlanReport }} properties */
 function Totals({ report: { before, after } }) {
   const rows = [
-    ...Object.entries(amounts).map(([key, { title, unit, of }]) => ({
+    ...Object.entries(amounts([before.cost, after.cost])).map(([key, { title, unit, of }]) => ({
       title,
       unit,
       was: of(before[/** @type {keyof PerHour} */ (key)]),
@@ -73,10 +74,12 @@ function Totals({ report: { before, after } }) {
     { title: 'Round trips', unit: 'ms in all', was: before.latency, is: after.latency },
   ];
   return html`<dl class="figures">${rows.map(({ title, unit, was, is }) => {
-    const share = was ? Math.round((100 * (is - was)) / was) : 0;
+    const share = Math.round((100 * (is - was)) / was);
+    // A percentage of a tiny base says nothing.
+    const change = share > 100 ? `${signed(is - was)} ${unit}` : share ? `${signed(share)} %` : 'no change';
     return html`<div class="figure" key=${title}><dt>${title}</dt><dd><span>${number(was)} →</span> <b>
-      ${number(is)}</b> ${unit}<small>${share ? `${signed(share)} %` : 'no change'}</small></dd></div>`;
-  })}</dl>`;
+      ${number(is)}</b> ${unit}<small>${change}</small></dd></div>`;
+  })}</dl><p class="quiet">These are estimates from the plan.</p>`;
 }
 
 /** @type {import('./table.js').Column<PlanReport['components'][number] & { key: string }>[]} */
@@ -137,7 +140,7 @@ function Next({ asked }) {
     kind === 'drain' ? html`Drain ${name} <${Command} text=${command`qonnect drain ${name} --push`} />`
     : kind === 'lose' ? html`Ask the same in your checkout, before you push a change <${Command}
       text=${command`qonnect plan --snapshot ${lead} --what-if ${`lose cluster=${name}`}`} />`
-    : html`The price of ${name} stands in your repository. Change it there, then see what that moves <${Command}
+    : html`Write the price of ${name} into your repository, then see what that moves <${Command}
       text=${command`qonnect plan --snapshot ${lead}`} />`}</li>`)}</ul></section>`;
 }
 
@@ -163,7 +166,7 @@ export function WhatIf() {
     ${asked.length > 0 && html`<ul class="chips" aria-label="Changes">
       ${asked.map(({ kind, name, price, value }) => html`<li key=${kind + value}>
       <a class="chip" href=${change(kind, value, false)} aria-label=${`Remove: ${kinds[kind]} ${name}`}>
-      ${kinds[kind]} ${name}${price && ` to ${price} an hour`} <span aria-hidden="true">✕</span></a></li>`)}</ul>`}
+      ${kinds[kind]} ${name}${price && ` to ${`${price} ${currency.value}`.trim()} an hour`} <span aria-hidden="true">✕</span></a></li>`)}</ul>`}
     ${error && html`<${Failure} message=${error} />`}
     <${Waiting} waiting=${waiting} text="Planning …" />
     ${answer && html`<${Answer} report=${answer} /><${Next} asked=${asked} />`}

@@ -1,7 +1,8 @@
 // Why: why a component runs on its cluster and not on another one.
+import { costDifference, costScale } from './amounts.js';
 import { useAnswer } from './ask.js';
 import { totals } from './fleet.js';
-import { amounts, command, count, minute, number } from './format.js';
+import { command, count, minute, number } from './format.js';
 import { componentState } from './states.js';
 import { moment, placements } from './moment.js';
 import { Age, Command, Empty, Failure, State, Text, Time, Waiting } from './parts.js';
@@ -25,6 +26,10 @@ const terms = {
   performance: { title: 'Speed', means: 'time for a standard request on these nodes' },
   communication: { title: 'Round trips', means: 'time to the components that it calls or that call it' },
   move: { title: 'Moving', means: 'a component only moves if that gains more than this' },
+  'uncertain gain': {
+    title: 'Uncertain gain',
+    means: 'the part of the gain that rests on guessed, stale or estimated rates, or that is not expected to last',
+  },
 };
 const rank = Object.keys(terms);
 
@@ -63,11 +68,14 @@ const causes = {
   rolledBack: 'it failed on another cluster and came back',
 };
 
-/** @param {Term} term */
-function raw({ raw, unit, value }) {
+/** Returns whether a unit is `currency/h` or one such as `USD/h`. @param {string} unit */
+const isMoney = (unit) => /^(currency|[A-Z]{3})\/h$/.test(unit);
+
+/** @param {Term} term @param {ReturnType<typeof costScale>} costs */
+function raw({ raw, unit, value }, costs) {
   if (unit === 'moves') return points(value);
   if (unit === 'kWh/h') return `${number(raw * 1000)} W`;
-  if (unit === 'currency/h') return `${number(raw)} /h`;
+  if (isMoney(unit)) return `${number(costs.of(raw))} ${costs.unit}`;
   if (unit === 'gCO2e/h') return `${number(raw)} g/h`;
   return `${number(raw)} ${unit}`.trim();
 }
@@ -100,8 +108,11 @@ function Candidates({ own, strategy }) {
   const best = own.score?.total ?? 0;
   // Cost, power and carbon are worth knowing, even if they do not count for this application.
   const columns = rank
-    .filter((name) => used.includes(name) || name in amounts)
+    .filter((name) => used.includes(name) || ['cost', 'energy', 'carbon'].includes(name))
     .concat(used.filter((name) => !rank.includes(name)));
+  const costs = costScale(
+    rows.flatMap(({ score }) => (score?.terms ?? []).filter((term) => isMoney(term.unit)).map((term) => term.raw)),
+  );
   const kind = (/** @type {string} */ name) => (used.includes(name) ? 'number' : 'number unused');
   return html`<section aria-labelledby="candidates">
     <h2 id="candidates">Possible clusters</h2>
@@ -127,10 +138,11 @@ function Candidates({ own, strategy }) {
           <td class="number">${points(score?.total ?? 0)}</td>
           <td class="number">${chosen ? '' : signedPoints((score?.total ?? 0) - best)}</td>
           ${columns.map((name) => html`<td class=${kind(name)}>
-            ${mine.has(name) ? raw(/** @type {Term} */ (mine.get(name))) : ''}</td>`)}
+            ${mine.has(name) ? raw(/** @type {Term} */ (mine.get(name)), costs) : ''}</td>`)}
         </tr>`;
       })}</tbody>
     </table></div>
+    ${used.includes('uncertain gain') && html`<p class="quiet">Uncertain gain is ${terms['uncertain gain'].means}. It causes no move.</p>`}
     ${columns.length > used.length && html`<p class="quiet">Grey columns do not count for this application.</p>`}
     ${possible.length > COMPARED && html`<p class="quiet">
       ${count(possible.length - COMPARED, 'more cluster is', 'more clusters are')} possible, with worse scores.</p>`}
@@ -156,7 +168,7 @@ function Refusals({ own }) {
       return html`<li key=${filter}>
         <a data-item href=${here({ filter: open === filter ? '' : filter })} aria-expanded=${open === filter}><b>
           ${number(refused.length)}</b> ${filters[filter] ?? filter} <code>${filter}</code></a>
-        ${binds && html`<p class="binds">Without this rule it would run on ${binds.cluster}${binds.costPerHour >= 0.001 ? `, and cost ${number(binds.costPerHour)} per hour less` : ''}.</p>`}
+        ${binds && html`<p class="binds">Without this rule it would run on ${binds.cluster}${binds.costPerHour >= 0.0001 ? `, and cost an estimated ${costDifference(binds.costPerHour, 'less')}` : ''}.</p>`}
         ${open === filter && html`<table class="plain"><tbody>
           ${refused.slice(0, REFUSED).map(({ cluster, refused }) => html`<tr key=${cluster}><th scope="row">
           ${cluster}</th><td><${Text} text=${refused?.message ?? ''} /></td></tr>`)}</tbody></table>
@@ -173,6 +185,9 @@ function reason(own, component) {
   if (own.stranded)
     return `Its cluster ${own.cluster} is lost, and no other one can run it. Bring the cluster back, or change one of the rules below.`;
   if (!next?.score || !own.score) return `${own.cluster} is the only cluster that can run ${component}.`;
+  const uncertain = next.score.terms?.find((term) => term.name === 'uncertain gain')?.value ?? 0;
+  if (next.score.total >= own.score.total && next.score.total - uncertain < own.score.total)
+    return `${next.cluster} looks better, but that gain rests on uncertain rates or is not expected to last. So ${component} stays.`;
   if (next.score.total < own.score.total)
     return `${next.cluster} would now be better, but not by enough to move ${component}.`;
   return `${own.cluster} is the best cluster for ${component}. On ${next.cluster}, the next best, ${difference(own.score, next.score)}.`;
@@ -189,7 +204,7 @@ function difference(own, other) {
   }));
   const [most] = worse.sort((a, b) => b.value - a.value);
   if (!most || most.raw <= 0) return `its score would be worse by ${number(Math.abs(other.total - own.total) / 1e6)}`;
-  if (most.unit === 'currency/h') return `it would cost ${number(most.raw)} more per hour`;
+  if (isMoney(most.unit)) return `it would cost ${costDifference(most.raw, 'more')}`;
   if (most.unit === 'kWh/h') return `it would draw ${number(most.raw * 1000)} W more`;
   if (most.unit === 'gCO2e/h') return `it would emit ${number(most.raw)} g CO₂e more per hour`;
   if (most.unit === 'ms') return `it would be ${number(most.raw)} ms slower`;
