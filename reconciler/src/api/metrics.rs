@@ -93,6 +93,12 @@ fn text(
         amounts(&mut registry, &newest);
     }
 
+    let stale = Family::<Labels, Gauge>::default();
+    for (feed, is_stale) in knowledge.feeds.staleness() {
+        stale.get_or_create(&vec![("feed", feed.to_owned())]).set(i64::from(is_stale));
+    }
+    registry.register("feed_stale", "1 if a feed lacks current values for one of its zones", stale);
+
     let ends = Family::<Labels, Gauge>::default();
     for (owner, end) in certificates {
         ends.get_or_create(&vec![("owner", owner)]).set(end.as_second());

@@ -3,13 +3,14 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
+use qonnect_core::feeds::Feed;
 use qonnect_git::signature::Signers;
 use qonnect_git::{Author, Credentials, Remote, RenewedToken};
 use qonnect_schema::units::Span;
 use qonnect_schema::yaml;
 use serde::{Deserialize, Serialize};
 
-use super::backups;
+use super::{backups, feeds};
 use crate::api::{self, GithubWebhook, Tls};
 use crate::consensus::{Group, Peer, PeerTls, Timers};
 use crate::forge;
@@ -56,6 +57,9 @@ pub struct Config {
     /// `None`: only `qonnect backup` writes backups.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backups: Option<backups::Config>,
+    /// The providers of live rates. Where two know a zone, the first counts. Empty: this lead calls none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub feeds: Vec<Feed>,
 }
 
 /// The values that a file sets explicitly. Where they are missing, `peers` is used instead of the defaults.
@@ -131,6 +135,8 @@ pub enum Error {
     NoToken,
     #[error("`poll` is 0: give an interval such as 30s")]
     NoPoll,
+    #[error("entry {number} of `feeds`: {why}")]
+    Feed { number: usize, why: &'static str },
     #[error("`peers` does not name `{0}`: add this lead, or say which it is with --name NAME")]
     NotAPeer(String),
     #[error("`peers` says that `{name}` is node {peer}, `node` says {node}: remove `node`")]
@@ -243,6 +249,7 @@ impl Config {
             timers: Timers::default(),
             forge: None,
             backups: None,
+            feeds: Vec::new(),
         }
     }
 
@@ -266,6 +273,9 @@ impl Config {
         }
         if poll.0 == 0 {
             return Err(Error::NoPoll);
+        }
+        for (index, feed) in self.feeds.iter().enumerate() {
+            feeds::check(feed).map_err(|why| Error::Feed { number: index + 1, why })?;
         }
         Ok(())
     }
@@ -422,6 +432,26 @@ mod tests {
         assert_eq!(config.repository.author.unwrap().to_string(), "Fleet <fleet@corp.example>");
         assert!(matches!(read("tokenUser: ada"), Err(Error::NoToken)));
         assert!(read("author: {name: '', email: a@b}").is_err());
+    }
+
+    #[test]
+    fn a_wrong_feed_is_named_without_its_url() {
+        let read = |feed: &str| {
+            let feeds = format!("feeds: [{{provider: energyCharts}}, {{provider: {feed}}}]");
+            read(&format!("data: d\nrepository: {{url: u}}\n{feeds}\n"), Overrides::default())
+        };
+        assert_eq!(read("electricityMaps, tokenFile: t, zones: [DE], every: 30m").unwrap().feeds.len(), 2);
+        for (feed, why) in [
+            ("signals", "needs the `url`"),
+            ("electricityMaps", "needs a `tokenFile`"),
+            ("greatBritain, tokenFile: t", "takes no token"),
+            ("greatBritain, every: 1m", "from 15m"),
+            ("signals, url: 'example.org/s3cret'", "no URL"),
+            ("signals, url: 'http://example.org/s3cret', tokenFile: t", "with https"),
+        ] {
+            let error = read(feed).unwrap_err().to_string();
+            assert!(error.contains("entry 2") && error.contains(why) && !error.contains("s3cret"), "{error}");
+        }
     }
 
     #[test]

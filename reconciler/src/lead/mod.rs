@@ -24,6 +24,7 @@ mod watch;
 mod agreement;
 pub mod backups;
 mod clock;
+mod feeds;
 mod forge;
 mod notes;
 mod propose;

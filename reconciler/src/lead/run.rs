@@ -25,7 +25,7 @@ use super::config::Config;
 use super::effects::{Effects, Gone};
 use super::events::{ActiveLeadership, Events, Input};
 use super::trace::Trace;
-use super::{agreement, backups, clock, deploy, forge, notes, propose, samples, spec, watch as watching};
+use super::{agreement, backups, clock, deploy, feeds, forge, notes, propose, samples, spec, watch as watching};
 use crate::api;
 use crate::api::liveness::Liveness;
 use crate::api::relay::Relay;
@@ -91,6 +91,7 @@ async fn start_with(config: &Config, consensus: Consensus) -> anyhow::Result<Lea
     tasks.spawn(notes::run(consensus.clone(), liveness.clone(), fetch.clone(), review));
     tasks.spawn(samples::run(consensus.clone(), shown.clone()));
     tasks.spawn(clock::run(consensus.clone()));
+    tasks.spawn(feeds::run(config.feeds.clone(), consensus.clone(), shown.clone()));
     tasks.spawn(agreement::run(consensus.clone(), config.name.clone()));
     if let Some(backups) = config.backups.clone() {
         tasks.spawn(backups::run(backups, consensus.clone(), config.name.clone()));

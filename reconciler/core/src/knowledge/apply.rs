@@ -90,6 +90,7 @@ impl Knowledge {
             Change::InviteAnother { token, owner, until } => self.invite_another(token, owner, *until),
             Change::Enrol { token, key } => self.enrol(token, key),
             Change::SetClock { to } => self.set_clock(*to),
+            Change::Rates(update) => self.record_rates(update),
             Change::Event { severity, reason, regarding, message } => {
                 self.tell(*severity, reason, regarding.clone(), message);
                 CommandResult::Done

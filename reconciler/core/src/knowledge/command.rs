@@ -13,6 +13,7 @@ use super::Knowledge;
 use super::history::Sampled;
 use super::level::Level;
 use super::proposal::{Proposal, Reviewed};
+use crate::feeds::Update;
 use crate::moves::Waiting;
 
 /// One entry of the replicated log.
@@ -110,6 +111,8 @@ pub enum Change {
     Enrol { token: String, key: String },
     /// Sets the time back to that of the leader, because a clock was or is wrong.
     SetClock { to: Timestamp },
+    /// Records that rounds of feeds begin, or what they have delivered.
+    Rates(Box<Update>),
     /// Records an event for users.
     Event { severity: EventSeverity, reason: String, regarding: String, message: String },
 }
@@ -248,6 +251,7 @@ impl fmt::Display for Command {
             }
             Change::Enrol { .. } => write!(f, "Enrol {key}"),
             Change::SetClock { to } => write!(f, "SetClock({to}) {key}"),
+            Change::Rates(_) => write!(f, "Rates {key}"),
             Change::Event { reason, .. } => write!(f, "Event({reason}) {key}"),
         }
     }

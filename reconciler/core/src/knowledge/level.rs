@@ -37,8 +37,11 @@ impl Level {
     /// A clock that is set back.
     pub const CLOCK: Self = Self(7);
 
+    /// Values of feeds.
+    pub const RATES: Self = Self(8);
+
     /// The highest level that this program can read.
-    pub const NEWEST: Self = Self::CLOCK;
+    pub const NEWEST: Self = Self::RATES;
 
     pub fn is_first(&self) -> bool {
         *self == Self::FIRST
@@ -61,6 +64,7 @@ impl Change {
     /// Returns the level of the first leads that can read this change.
     pub fn level(&self) -> Level {
         match self {
+            Self::Rates(_) => Level::RATES,
             Self::SetClock { .. } => Level::CLOCK,
             Self::InviteAnother { .. } => Level::SEVERAL_TOKENS,
             Self::DeleteLeftovers { .. } => Level::LEFTOVERS,

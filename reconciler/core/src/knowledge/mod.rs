@@ -16,6 +16,7 @@ use qonnect_schema::{Epoch, Origin, Placement, SnapshotSpec};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use crate::feeds::Fetched;
 use crate::finished::Finished;
 use crate::moves::Waiting;
 
@@ -26,6 +27,7 @@ mod clock;
 mod command;
 mod epoch;
 mod events;
+mod feeds;
 mod finished;
 mod hashes;
 mod history;
@@ -133,6 +135,9 @@ pub struct Knowledge {
     /// What the fleet cost, used and emitted at earlier moments.
     #[serde(default, skip_serializing_if = "is_default")]
     history: Arc<history::History>,
+    /// What feeds have delivered, and when they are asked again.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub feeds: Arc<Fetched>,
     /// The newest events, the newest last.
     pub events: Arc<VecDeque<Arc<Event>>>,
     /// By reason: the number of all events so far.
@@ -182,6 +187,7 @@ impl Knowledge {
             finished: BTreeMap::clone(&self.finished),
             revoked: self.revoked_clusters(),
             brake: self.brake.as_deref().cloned(),
+            feeds: self.feeds.series(),
         }
     }
 

@@ -94,15 +94,20 @@ impl Knowledge {
         CommandResult::Done
     }
 
-    /// Returns the details after a report: with the offers that it does not repeat, and since when components are unschedulable.
+    /// Returns the details after a report: with the offers and prices that it does not repeat, and since when components are unschedulable.
     ///
-    /// Older leads store neither. So this need not happen before the report enters the log, and the log holds offers only once.
+    /// Older leads store none of this. So this need not happen before the report enters the log, and the log holds offers only once.
     fn details_after(&self, cluster: &str, report: &Report) -> Details {
         let known = self.details.get(cluster);
         let mut details = report.details.clone();
         if details.offers.is_none() && report.component_changes.is_some() && details != Details::default() {
             details.offers = known.and_then(|known| known.offers.clone());
         }
+        if details.prices.is_none() && details != Details::default() {
+            details.prices = known.and_then(|known| known.prices.clone());
+        }
+        // An agent that is not set to read prices reports an empty list.
+        details.prices.take_if(|prices| prices.nodes.is_empty());
         for (name, unstarted) in &mut details.unstarted {
             let since = known.and_then(|known| known.unstarted.get(name)?.since);
             unstarted.since = unstarted.unschedulable.then(|| since.unwrap_or(self.now));

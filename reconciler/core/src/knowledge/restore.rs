@@ -46,6 +46,8 @@ impl Knowledge {
             events: self.events.clone(),
             told: self.told.clone(),
             history: self.history.clone(),
+            // Not every provider gives the last week again, and the schedule keeps its quota.
+            feeds: self.feeds.clone(),
             blocked: None,
             // A used token must not become valid again.
             invitations: Arc::default(),
@@ -78,6 +80,9 @@ impl Knowledge {
         let mut kept = backup.kept_by_backup();
         kept.advance_to(self.now);
         kept.set_backs.append(&mut self.set_backs);
+        if kept.feeds.is_empty() {
+            kept.feeds = self.feeds.clone();
+        }
         *self = Self {
             index: self.index,
             level: self.level.max(backup.level),

@@ -70,6 +70,7 @@ impl Knowledge {
             | Change::Enrol { token, .. } => {
                 hash.add(&(self.invitations.len(), self.invitations.get(token)));
             }
+            Change::Rates(_) => hash.add(&self.feeds),
             Change::Restore { .. } => hash.add(self),
             Change::OpenEpoch { .. }
             | Change::Blocked { .. }

@@ -19,6 +19,7 @@ impl Knowledge {
             proposal,
             finished,
             revoked,
+            feeds,
             clusters,
             details,
             // The leader changes these itself when it publishes, and plans again then if something still moves.
@@ -57,6 +58,7 @@ impl Knowledge {
             || *proposal != planned_on.proposal
             || *finished != planned_on.finished
             || *revoked != planned_on.revoked
+            || (!Arc::ptr_eq(feeds, &planned_on.feeds) && feeds.series() != planned_on.feeds.series())
         {
             return true;
         }
@@ -116,6 +118,7 @@ fn inputs<'a>(knowledge: &'a Knowledge, cluster: &str) -> Option<impl PartialEq 
         observed,
         offers,
         unstarted,
+        prices,
         // These count only for moves.
         components: _,
         // These are for readers.
@@ -132,6 +135,7 @@ fn inputs<'a>(knowledge: &'a Knowledge, cluster: &str) -> Option<impl PartialEq 
         observed,
         offers,
         unstarted,
+        prices,
     ))
 }
 

@@ -19,6 +19,12 @@ const ADDRESSES_MAX: usize = 8;
 /// The largest offers as JSON. The limits of agents keep them far smaller.
 const OFFERS_BYTES_MAX: usize = 512 << 10;
 
+/// The most prices of one cluster. Kubernetes supports this many nodes.
+const PRICES_MAX: usize = 5_000;
+
+/// The longest name of a node in Kubernetes.
+const NODE_NAME_BYTES_MAX: usize = 253;
+
 /// What a lead does with a report.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Received {
@@ -122,10 +128,19 @@ fn has_copy(placement: &Placement, component: &str, cluster: &str) -> bool {
     if is_for_all(component) { all.values().any(is_here) } else { all.get(component).is_some_and(is_here) }
 }
 
-/// Cuts lists of addresses, and makes offers unknown that are too large.
+/// Cuts lists of addresses and prices, and makes offers unknown that are too large.
 fn limit(details: &mut Details) {
     details.node_addresses.truncate(ADDRESSES_MAX);
     details.internal_addresses.truncate(ADDRESSES_MAX);
+    if let Some(prices) = details.prices.as_mut().map(Arc::make_mut) {
+        let nodes = std::mem::take(&mut prices.nodes).into_iter();
+        prices.nodes = nodes.filter(|(name, _)| name.len() <= NODE_NAME_BYTES_MAX).take(PRICES_MAX).collect();
+        // A text that is no code of a currency must not become one by being cut.
+        if prices.currency.len() > 3 {
+            prices.nodes.clear();
+            prices.currency.clear();
+        }
+    }
     if let Some(offers) = &mut details.offers
         && !serde_json::to_vec(&**offers).is_ok_and(|json| json.len() <= OFFERS_BYTES_MAX)
     {
@@ -149,6 +164,7 @@ fn keep_unknown(details: &mut Details, known: &Details) {
         measuring: _,
         // The state machine completes these.
         offers: _,
+        prices: _,
         unstarted: _,
     } = details;
     if nodes.is_none() {
@@ -173,7 +189,7 @@ mod tests {
     use jiff::Timestamp;
     use qonnect_schema::PlacementSpec;
     use qonnect_schema::api::Registration;
-    use qonnect_schema::documents::details::{ComponentDetails, Observed, Unstarted};
+    use qonnect_schema::documents::details::{ComponentDetails, MeasuredPrices, Observed, Unstarted};
     use qonnect_schema::documents::offers::Offers;
     use qonnect_schema::units::Latency;
 
@@ -278,6 +294,23 @@ mod tests {
         assert!(knowledge.details["a"].offers.is_some());
         send(&mut knowledge, "a", report(1, 3, details()));
         assert!(knowledge.details["a"].offers.is_none());
+    }
+
+    #[test]
+    fn prices_are_bounded_cause_a_decision_and_last_until_an_agent_reports_none() {
+        let priced = |count: u64| {
+            let nodes = (0..count).map(|number| (number.to_string(), 1)).collect();
+            let prices = MeasuredPrices { currency: "USD".into(), nodes, ..MeasuredPrices::default() };
+            Details { prices: Some(Arc::new(prices)), measuring: true, ..details() }
+        };
+        let before = reported(details());
+        let mut knowledge = before.clone();
+        send(&mut knowledge, "a", report(1, 2, priced(6_000)));
+        assert!(knowledge.calls_for_plan(&before));
+        send(&mut knowledge, "a", report(1, 3, details()));
+        assert_eq!(knowledge.details["a"].prices.as_ref().unwrap().nodes.len(), PRICES_MAX);
+        send(&mut knowledge, "a", report(1, 4, priced(0)));
+        assert_eq!(knowledge.details["a"].prices, None);
     }
 
     #[test]

@@ -1,0 +1,28 @@
+//! Live carbon intensities and prices: which provider the leader asks for what and when, and what their answers mean.
+//!
+//! ```text
+//! Feeds + Zones + Fetched ─ begin ─▶ Update, Rounds ─▶ Requests ─▶ Answers ─ Round::end ─▶ Update ─▶ log ─▶ Fetched
+//! ```
+//!
+//! *Guarantees:* A round is recorded before its first request, so elections and restarts repeat no request. A failure changes no value.
+//! No text of a provider and no URL gets into an update, because either may contain a token.
+
+mod config;
+mod grid;
+mod health;
+mod parse;
+mod providers;
+mod round;
+mod schedule;
+mod state;
+#[cfg(test)]
+mod tests;
+
+pub use config::{Feed, Provider};
+pub use providers::Request;
+pub use round::{Answer, Round};
+pub use schedule::{Zones, begin};
+pub use state::{Fetched, Notice, Update};
+
+/// A rate, and the zone, region or cluster that it is for.
+type Zone = (qonnect_schema::documents::series::Varying, String);

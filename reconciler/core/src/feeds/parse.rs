@@ -1,0 +1,181 @@
+//! Reads the answers of providers. Errors are fixed texts, because an answer may repeat the token.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::Timestamp;
+use qonnect_schema::documents::series::Varying;
+use qonnect_schema::{Signals, yaml};
+use serde_json::Value;
+
+use super::Zone;
+use super::grid::{HOUR, MINUTE, Points};
+
+/// Lignite emits about 1,200 gCO₂e per kWh. More than this is another unit, or a fault.
+const INTENSITY_MAX: f64 = 2000.0;
+
+/// The highest price in EUR per kWh that a market gives. The European auctions end at less than half of it.
+const MARKET_PRICE_MAX: f64 = 20.0;
+
+/// The highest price in any currency. It keeps sums finite.
+const PRICE_MAX: f64 = 1e9;
+
+const UNREADABLE: &str = "the answer is not in the provider's format: check `url`, and proxies on the way";
+const NO_DOCUMENT: &str = "the answer is no `Signals` document: check `url`, and the file with `qonnect validate`";
+const OTHER_UNIT: &str = "the answer has another unit than the provider documents: check `url`";
+const OTHER_ZONE: &str = "the answer is for another zone: check the zone of the cluster, and `zones` of the feed";
+const NOT_VALID: &str = "the document is not valid at this time: check its `time` and `validUntil`";
+
+/// The format of an answer, with the zone that was asked for.
+#[derive(Debug, Clone)]
+pub(super) enum Format {
+    EnergyCharts(Zone),
+    /// With the postcode, for a region.
+    GreatBritain(Zone, Option<String>),
+    ElectricityMaps(Zone),
+    Signals,
+}
+
+type Parsed<T> = Result<T, &'static str>;
+
+impl Format {
+    /// Returns the zone of the answer. `None`: it has all zones.
+    pub(super) fn zone(&self) -> Option<&Zone> {
+        match self {
+            Self::EnergyCharts(zone) | Self::GreatBritain(zone, _) | Self::ElectricityMaps(zone) => Some(zone),
+            Self::Signals => None,
+        }
+    }
+
+    /// Returns the points of the wanted zones. Values that cannot be right are left out.
+    pub(super) fn parse(&self, body: &[u8], wanted: &BTreeSet<Zone>, now: Timestamp) -> Parsed<Vec<(Zone, Points)>> {
+        let json = || serde_json::from_slice::<Value>(body).map_err(|_| UNREADABLE);
+        let (zone, points) = match self {
+            Self::EnergyCharts(zone) => (zone, energy_charts(&json()?, zone.0)?),
+            Self::GreatBritain(zone, postcode) => (zone, great_britain(&json()?, postcode.as_deref())?),
+            Self::ElectricityMaps(zone) => (zone, electricity_maps(&json()?, &zone.1)?),
+            Self::Signals => return signals(body, wanted, now),
+        };
+        Ok(vec![(zone.clone(), points)])
+    }
+}
+
+fn energy_charts(answer: &Value, rate: Varying) -> Parsed<Points> {
+    let seconds = answer["unix_seconds"].as_array().ok_or(UNREADABLE)?;
+    let times = seconds.iter().map(|second| Timestamp::from_second(second.as_i64()?).ok());
+    let times: Vec<i64> =
+        times.map(|time| time.map(Timestamp::as_millisecond)).collect::<Option<_>>().ok_or(UNREADABLE)?;
+    let column = |name: &str| answer[name].as_array().filter(|values| values.len() == times.len());
+    let values: Vec<Option<f64>> = if rate == Varying::Electricity {
+        check_unit(answer, "eur", "/mwh")?;
+        let prices = column("price").ok_or(UNREADABLE)?.iter();
+        prices.map(|price| Some(price.as_f64()? / 1000.0).filter(|price| price.abs() <= MARKET_PRICE_MAX)).collect()
+    } else {
+        check_unit(answer, "g", "/kwh")?;
+        let (measured, forecast) = (column("co2eq").ok_or(UNREADABLE)?, column("co2eq_forecast"));
+        let value = |(at, value): (usize, &Value)| intensity(value).or_else(|| intensity(&forecast?[at]));
+        measured.iter().enumerate().map(value).collect()
+    };
+    let values = times.iter().zip(values).filter_map(|(at, value)| Some((*at, value?)));
+    Ok(Points { step: shortest_step(&times).unwrap_or(15 * MINUTE), values: values.collect(), until: None })
+}
+
+fn great_britain(answer: &Value, postcode: Option<&str>) -> Parsed<Points> {
+    // The service answers a postcode that it does not know with `null` or an error, and status 200.
+    if answer.is_null() || answer["error"].is_object() {
+        return Err("the provider does not know the zone: `gridZone` takes an outward postcode, as in GB-RG10");
+    }
+    let mut periods = &answer["data"];
+    if let Some(postcode) = postcode {
+        let region = if periods.is_array() { &periods[0] } else { periods };
+        check_zone(&region["postcode"], postcode)?;
+        periods = &region["data"];
+    }
+    let values = periods.as_array().ok_or(UNREADABLE)?.iter().filter_map(|period| {
+        let grams = &period["intensity"];
+        Some((millisecond(&period["from"])?, intensity(&grams["actual"]).or(intensity(&grams["forecast"]))?))
+    });
+    Ok(Points { step: 30 * MINUTE, values: values.collect(), until: None })
+}
+
+fn electricity_maps(answer: &Value, zone: &str) -> Parsed<Points> {
+    check_zone(&answer["zone"], zone)?;
+    check_unit(answer, "g", "/kwh")?;
+    let rows = match answer["history"].as_array().or(answer["forecast"].as_array()) {
+        Some(rows) => rows.as_slice(),
+        None if answer.get("carbonIntensity").is_some() => std::slice::from_ref(answer),
+        None => return Err(UNREADABLE),
+    };
+    let times: Vec<i64> = rows.iter().filter_map(|row| millisecond(&row["datetime"])).collect();
+    let values =
+        rows.iter().filter_map(|row| Some((millisecond(&row["datetime"])?, intensity(&row["carbonIntensity"])?)));
+    Ok(Points { step: shortest_step(&times).unwrap_or(HOUR).min(HOUR), values: values.collect(), until: None })
+}
+
+fn signals(body: &[u8], wanted: &BTreeSet<Zone>, now: Timestamp) -> Parsed<Vec<(Zone, Points)>> {
+    let text = std::str::from_utf8(body).map_err(|_| NO_DOCUMENT)?;
+    let document = yaml::from_str::<Value>(text).map_err(|_| NO_DOCUMENT)?;
+    let spec = serde_json::from_value::<Signals>(document).map_err(|_| NO_DOCUMENT)?.spec;
+    let (now, until) = (now.as_millisecond(), spec.valid_until.map(Timestamp::as_millisecond));
+    // A server writes the present time into its document, and its clock may be a little ahead.
+    if spec.time.as_millisecond() > now + 5 * MINUTE || until.is_some_and(|until| until <= now) {
+        return Err(NOT_VALID);
+    }
+    let mut all: BTreeMap<Zone, Points> = BTreeMap::new();
+    let mut add = |zone: Zone, step: i64, mut values: BTreeMap<i64, f64>| {
+        values.retain(|_, value| is_plausible(zone.0, *value));
+        if wanted.contains(&zone) {
+            all.insert(zone, Points { step, values, until });
+        }
+    };
+    let prices = spec.prices.into_iter().map(|one| (Varying::Price, one.cluster, one.price.0));
+    let electricity = spec.electricity.into_iter().map(|one| (Varying::Electricity, one.zone, one.price));
+    let grids = spec.grid_intensity.into_iter().map(|one| (Varying::GridIntensity, one.region, one.grams_per_kwh));
+    let quarter = 15 * MINUTE;
+    for (rate, name, value) in prices.chain(electricity).chain(grids) {
+        add((rate, name), quarter, BTreeMap::from([(now - now.rem_euclid(quarter), value)]));
+    }
+    for one in spec.series {
+        let series = one.series;
+        let indexes = 0..series.values.len() as i64;
+        let values = indexes.filter_map(|index| Some((series.begin(index).as_millisecond(), series.value(index)?)));
+        add((one.rate, one.name), series.step_ms(), values.collect());
+    }
+    Ok(all.into_iter().collect())
+}
+
+fn is_plausible(rate: Varying, value: f64) -> bool {
+    match rate {
+        // Providers write 0 where they have no value.
+        Varying::GridIntensity => value > 0.0 && value <= INTENSITY_MAX,
+        Varying::Electricity => value.abs() <= PRICE_MAX,
+        Varying::Price => (0.0..=PRICE_MAX).contains(&value),
+    }
+}
+
+fn intensity(value: &Value) -> Option<f64> {
+    value.as_f64().filter(|grams| is_plausible(Varying::GridIntensity, *grams))
+}
+
+fn millisecond(value: &Value) -> Option<i64> {
+    value.as_str()?.parse().ok().map(Timestamp::as_millisecond)
+}
+
+/// Takes the step from the times, because markets and providers change it.
+fn shortest_step(times: &[i64]) -> Option<i64> {
+    times.windows(2).map(|pair| (pair[1] - pair[0]).abs()).filter(|step| *step > 0).min()
+}
+
+/// Checks how the unit of an answer begins and ends, if it names one.
+fn check_unit(answer: &Value, start: &str, end: &str) -> Parsed<()> {
+    match answer["unit"].as_str().map(|unit| unit.replace(' ', "").to_lowercase()) {
+        Some(unit) if !(unit.starts_with(start) && unit.ends_with(end)) => Err(OTHER_UNIT),
+        _ => Ok(()),
+    }
+}
+
+fn check_zone(named: &Value, asked: &str) -> Parsed<()> {
+    match named.as_str() {
+        Some(named) if !named.eq_ignore_ascii_case(asked) => Err(OTHER_ZONE),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,99 @@
+//! Decides which feed is asked for which zones, and when.
+
+use std::collections::BTreeSet;
+
+use jiff::{SignedDuration, Timestamp};
+use qonnect_schema::SnapshotSpec;
+use qonnect_schema::documents::series::Varying;
+use qonnect_schema::revision::Revision;
+use sha2::{Digest, Sha256};
+
+use super::config::{self, Feed, Provider};
+use super::round::Round;
+use super::state::{FeedState, FeedUpdate, Fetched, Status, Update};
+use super::{Zone, health};
+use crate::rates;
+
+/// If the last round began further in the future, the clock was set back, and the times of the schedule mean nothing.
+const SKEW_MAX: SignedDuration = SignedDuration::from_mins(5);
+
+/// No rule waits this long. Such a time was read from a clock that jumped during a round.
+const WAIT_MAX: SignedDuration = SignedDuration::from_hours(25);
+
+/// What the clusters of a fleet could use.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Zones {
+    /// The grids and bidding zones that providers are asked for.
+    pub asked: BTreeSet<Zone>,
+    /// All names under which a `Signals` document can give a rate to a cluster.
+    pub named: BTreeSet<Zone>,
+}
+
+impl Zones {
+    pub fn of(revision: &Revision, snapshot: &SnapshotSpec) -> Self {
+        let mut zones = Self::default();
+        for cluster in revision.clusters.values() {
+            let grid = rates::grid_zone(revision, snapshot, cluster);
+            zones.asked.extend(grid.map(|zone| (Varying::GridIntensity, zone)));
+            for rate in [Varying::Price, Varying::Electricity, Varying::GridIntensity] {
+                let names = rates::names(revision, snapshot, cluster, rate);
+                zones.named.extend(names.into_iter().map(|name| (rate, name)));
+            }
+        }
+        zones.asked.extend(zones.named.iter().filter(|zone| zone.0 == Varying::Electricity).cloned());
+        zones
+    }
+}
+
+/// Returns the rounds that are due, and the update that has to be in the log before they begin. It also has the events about the health
+/// of feeds, and drops those that have left the configuration. `running` names the feeds whose rounds have not ended.
+pub fn begin(
+    feeds: &[Feed],
+    zones: &Zones,
+    fetched: &Fetched,
+    running: &BTreeSet<String>,
+    now: Timestamp,
+) -> (Update, Vec<Round>) {
+    let names = config::names(feeds);
+    let (mut update, mut rounds) = (Update::default(), Vec::new());
+    update.feeds.extend(fetched.0.keys().filter(|name| !names.contains(name)).map(|name| (name.clone(), None)));
+    let (unknown, mut taken) = (FeedState::default(), BTreeSet::<Zone>::new());
+    for (rank, (name, feed)) in names.iter().zip(feeds).enumerate() {
+        let known = fetched.0.get(name);
+        let state = known.unwrap_or(&unknown);
+        let is_document = feed.provider == Provider::Signals;
+        let all = if is_document { &zones.named } else { &zones.asked };
+        let own: BTreeSet<Zone> =
+            all.iter().filter(|zone| feed.covers(zone) && !taken.contains(*zone)).cloned().collect();
+        // Only its answer shows which zones a document has.
+        taken.extend(own.iter().filter(|zone| !is_document || state.get(zone).is_some()).cloned());
+        if known.is_none() && own.is_empty() {
+            continue;
+        }
+        let (mut status, mut dropped) = (Status { rank, ..state.status.clone() }, Vec::new());
+        update.notices.extend(health::check(name, state, &mut status, now));
+        let asked = digest(feed, &own);
+        if !running.contains(name) && is_due(&status, &asked, now) {
+            status.asked = asked;
+            dropped.extend(state.all().map(|(zone, _)| zone).filter(|zone| !own.contains(zone)));
+            rounds.push(Round::begin((name.as_str(), feed), own, state, &mut status, now));
+        }
+        if status != state.status {
+            update.feeds.insert(name.clone(), Some(FeedUpdate { status, dropped, series: Vec::new() }));
+        }
+    }
+    (update, rounds)
+}
+
+fn is_due(status: &Status, asked: &str, now: Timestamp) -> bool {
+    now >= status.next
+        || (status.asked != asked && now >= status.earliest)
+        || status.begun.duration_since(now) > SKEW_MAX
+        || status.next.duration_since(now) > WAIT_MAX
+}
+
+/// Returns a text that changes with what a round asks. The path of the token is left out, because it may differ between leads.
+fn digest(feed: &Feed, zones: &BTreeSet<Zone>) -> String {
+    let asked = serde_json::to_vec(&(&feed.url, feed.every, feed.publish, zones));
+    hex::encode(&Sha256::digest(asked.expect("texts have a JSON form"))[..4])
+}
