@@ -40,6 +40,8 @@ pub struct Draft {
     pub completes: Option<Good>,
     /// True if the commit changes objects of components that are not in `changes`.
     pub renders: bool,
+    /// True if the licence of a feed keeps scores and totals out of the commit and its proposal.
+    pub hides_figures: bool,
 }
 
 /// Where the files of a commit come from.
@@ -112,6 +114,7 @@ pub fn barrier(deployed: &Deployed, group: &str, epoch: Epoch, at: (u64, Timesta
         changes: Vec::new(),
         completes: None,
         renders: false,
+        hides_figures: false,
     }
 }
 

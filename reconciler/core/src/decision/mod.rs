@@ -24,6 +24,7 @@ mod changes;
 mod claims;
 mod deployed;
 mod draft;
+mod licence;
 mod live;
 mod message;
 mod objects;
@@ -132,6 +133,7 @@ fn draft(input: &Input<'_>, rendered: &mut Rendered) -> Result<Option<Draft>, BT
         lost: changes::given_up(input, &changes),
         notes: message::notes(&changes),
         renders: changes::renders_others(&changes, &files),
+        hides_figures: licence::hides_figures(snapshot),
         changes,
         completes: None,
         files,

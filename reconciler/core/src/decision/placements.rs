@@ -9,7 +9,7 @@ use qonnect_schema::documents::waiting::WaitsFor;
 use qonnect_schema::revision::ApplicationSource;
 use qonnect_schema::{ComponentRef, Placement, layout};
 
-use super::{Files, Input, Rendered, document};
+use super::{Files, Input, Rendered, document, licence};
 use crate::connectivity::node_ports::{NodePorts, are_recorded};
 use crate::moves::{AllProgress, Progress, Transition, Waiting};
 
@@ -70,7 +70,7 @@ fn changed(
         if same {
             continue;
         }
-        let spec = PlacementSpec {
+        let mut spec = PlacementSpec {
             revision: input.revision.commit.clone(),
             kb_index: input.snapshot.index,
             epoch: input.epoch,
@@ -78,6 +78,9 @@ fn changed(
             asked: asked.into(),
             components: components.into_iter().map(|(name, progress)| (name, shortened(progress))).collect(),
         };
+        if licence::hides_figures(input.snapshot) {
+            spec.components.values_mut().for_each(licence::hide_figures);
+        }
         let placement = Placement::new(name.clone(), spec).with_node_ports(&node_ports);
         changed.insert(name, Some(placement));
     }

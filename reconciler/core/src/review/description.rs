@@ -37,7 +37,10 @@ pub fn description(draft: &Draft, report: &Report, branches: &Branches) -> Strin
     if draft.renders {
         text.push_str(&format!("| render {} anew | the new revision changes it |\n", rendered(draft)));
     }
-    text.push_str(&totals(report));
+    match draft.hides_figures {
+        true => text.push_str("\nScores and totals are left out, because the licence of a feed is not open.\n"),
+        false => text.push_str(&totals(report)),
+    }
     text.push_str(&affected_clusters(draft));
     text.push_str(&how_to_answer(branches));
     text
@@ -62,11 +65,20 @@ fn why(draft: &Draft, change: &PlacementChange) -> String {
     let decided = draft.placements.get(&change.application).and_then(Option::as_ref);
     let placed = decided.and_then(|placement| placement.spec.components.get(&change.component));
     match (placed, decided) {
+        (Some(placed), _) if draft.hides_figures && is_chosen_by_score(placed, from) => {
+            "the best cluster for its objectives".into()
+        }
         (Some(placed), Some(placement)) => {
             placement::reason(&ComponentPlacement::from_stored(placed), placement.spec.strategy, from)
         }
         _ => String::new(),
     }
+}
+
+/// Returns whether a component could also have stayed on the cluster that it leaves, or else have gone to another one.
+fn is_chosen_by_score(placed: &ComponentPlacement, from: Option<&str>) -> bool {
+    let mut possible = placed.others.iter().filter(|other| other.refused.is_none());
+    possible.any(|other| from.is_none_or(|from| other.cluster == from))
 }
 
 /// Returns the components whose objects change although they stay in their places.

@@ -36,7 +36,9 @@ pub fn pull_request_body(
     branches: &Branches,
 ) -> String {
     let mut text = description(draft, report, branches);
-    text.push_str(&constraints(bindings));
+    if !draft.hides_figures {
+        text.push_str(&constraints(bindings));
+    }
     if text.chars().count() > CHARS_MAX {
         text = text.chars().take(CHARS_MAX).collect();
         text.push_str("\n\nThe rest is left out here. The message of the commit has all of it.\n");
