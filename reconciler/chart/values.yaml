@@ -50,6 +50,9 @@ signing:
   # -- Secret with `key`: the Ed25519 key that signs the commits of the leads
   secretName: ""
 
+# -- [Feeds](../docs/feeds.md) of live rates, such as `[{provider: energyCharts}]`. `secretName` in an entry names a Secret with its `token`.
+feeds: []
+
 # -- Further Secrets to mount, for fields of `config`. Their files are in `/etc/qonnect-secrets/NAME`.
 extraSecrets: []
 

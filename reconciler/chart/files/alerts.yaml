@@ -104,6 +104,15 @@ groups:
         annotations:
           summary: No cluster takes {{ $value }} components.
           description: "`qonnect explain APP/COMPONENT` shows why each cluster refuses a component. Add room, or relax its constraints."
+      - alert: QonnectFeedStale
+        expr: max by (feed) (qonnect_feed_stale{LEADS}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The feed {{ $labels.feed }} has no current values.
+          description: >-
+            Components do not follow its rates. After seven days the catalog counts instead, which may move them. `qonnect get events` names the zones
+            and the cause.
       - alert: QonnectCertificateEnds
         expr: min by (owner) (qonnect_certificate_end_timestamp_seconds{LEADS}) - time() < 14 * 24 * 3600
         for: 1h

@@ -19,8 +19,15 @@
 {{- if and .Values.service.nodePort (ne .Values.service.type "NodePort") (ne .Values.service.type "LoadBalancer") }}
 {{- fail (printf "\n\nservice.nodePort is set, but service.type is %s: set service.type=NodePort, or remove service.nodePort\n" .Values.service.type) }}
 {{- end }}
+{{- $folders := list "tls" "authority" "git" "tokens" "signing" }}
+{{- range $i, $feed := .Values.feeds }}
+{{- $folders = append $folders (printf "feed-%d" $i) }}
+{{- if and (eq $feed.provider "electricityMaps") (not (or $feed.secretName $feed.tokenFile)) }}
+{{- fail (printf "\n\nfeeds[%d].secretName is empty: Electricity Maps needs a token. Create its Secret:\n  kubectl -n %s create secret generic qonnect-maps --from-file=token=FILE\nand set feeds[%d].secretName=qonnect-maps\n" $i $namespace $i) }}
+{{- end }}
+{{- end }}
 {{- range .Values.extraSecrets }}
-{{- if has . (list "tls" "authority" "git" "tokens" "signing") }}
+{{- if has . $folders }}
 {{- fail (printf "\n\nextraSecrets names %s, but /etc/qonnect-secrets/%s has files of the chart: give this Secret another name\n" . .) }}
 {{- end }}
 {{- end }}

@@ -43,6 +43,17 @@
 {{- if (.Values.backups).claimName }}
 {{- $_ := set $config "backups" (merge (dict "folder" "/var/lib/qonnect-backups/${name}") (pick .Values.backups "every" "keep")) }}
 {{- end }}
+{{- $feeds := list }}
+{{- range $i, $feed := .Values.feeds }}
+{{- $entry := omit $feed "secretName" }}
+{{- if $feed.secretName }}
+{{- $_ := set $entry "tokenFile" (printf "%s/feed-%d/token" $secrets $i) }}
+{{- end }}
+{{- $feeds = append $feeds $entry }}
+{{- end }}
+{{- if $feeds }}
+{{- $_ := set $config "feeds" $feeds }}
+{{- end }}
 {{- mergeOverwrite $config (deepCopy .Values.config) | toYaml }}
 {{- end }}
 
@@ -57,6 +68,11 @@ authority: {{ . }}
 {{- range $folder := list "git" "tokens" "signing" }}
 {{- with (index $.Values $folder).secretName }}
 {{ $folder }}: {{ . }}
+{{- end }}
+{{- end }}
+{{- range $i, $feed := .Values.feeds }}
+{{- with $feed.secretName }}
+feed-{{ $i }}: {{ . }}
 {{- end }}
 {{- end }}
 {{- range .Values.extraSecrets }}
