@@ -21,6 +21,7 @@ pub mod knowledge;
 pub mod lead;
 pub mod moves;
 pub mod placement;
+pub mod rates;
 pub mod render;
 pub mod review;
 mod text;

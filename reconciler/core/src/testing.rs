@@ -18,6 +18,9 @@ use qonnect_schema::documents::release::Mark;
 use qonnect_schema::documents::signals::{
     Egress, FamilyPower, GridIntensity, PowerModel, Price, Pue, RoundTrip,
 };
+use qonnect_schema::documents::own_machines::{Electricity, NodePower};
+use qonnect_schema::documents::series::{Series, Varying};
+use qonnect_schema::documents::signals::{ElectricityPrice, SignalSeries};
 use qonnect_schema::documents::snapshot::{
     AppliedRelease, ClusterState, ClusterStatus, ComponentStatus, Health, Node, Resources,
 };
@@ -25,7 +28,7 @@ use qonnect_schema::documents::tenant::Ports;
 use qonnect_schema::features::Features;
 use qonnect_schema::manifest::Manifest;
 use qonnect_schema::revision::{ApplicationSource, Revision};
-use qonnect_schema::units::{Bandwidth, Bytes, Cpu, EnergyRate, Latency, Money};
+use qonnect_schema::units::{Bandwidth, Bytes, Cpu, EnergyRate, Latency, Money, Span};
 use qonnect_schema::{Application, Cluster, ClusterSpec, Epoch, FleetSpec, SignalsSpec};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -59,6 +62,8 @@ fn node(name: &str) -> DeclaredNode {
     DeclaredNode {
         name: name.into(),
         count: 1,
+        machine_type: None,
+        spot: false,
         cpu: Cpu(4000),
         memory: Bytes(8 << 30),
         storage: Bytes(8 << 30),
@@ -96,6 +101,12 @@ pub(crate) fn other_cluster() -> ClusterSpec {
         relay: Some("b".into()),
         node_ports: Some(Ports { from: 31000, to: 31999 }),
         processor: Some("other".into()),
+        country: Some("PL".into()),
+        grid_zone: Some("PL".into()),
+        power: Some(NodePower { idle_watts: 800.0, max_watts: 8000.0 }),
+        pue: Some(8.0),
+        electricity: Some(Electricity { price: Some(Money(900.0)), ..Electricity::default() }),
+        discount: Some(0.5),
         defaults: NodeRates {
             energy: Some(EnergyRate(1.0)),
             price: Some(Money(5.0)),
@@ -132,6 +143,12 @@ pub(crate) fn other_signals() -> SignalsSpec {
         power_models: vec![PowerModel { cluster: "a".into(), idle_watts: 900.0, max_watts: 9000.0 }],
         processors: vec![FamilyPower { family: "family".into(), idle_watts: 90.0, max_watts: 900.0 }],
         grid_intensity: vec![GridIntensity { region: "region-a".into(), grams_per_kwh: 9000.0 }],
+        electricity: vec![ElectricityPrice { zone: "PL".into(), price: 9.0 }],
+        series: vec![SignalSeries {
+            rate: Varying::Price,
+            name: "a".into(),
+            series: Series { start: at(0), step: Span::from_secs(9000), values: vec![Some(8.0)] },
+        }],
         pue: vec![Pue { cluster: "a".into(), pue: 9.0 }],
         round_trips: vec![RoundTrip { between: vec!["a".into(), "b".into()], latency: Latency::from_ms(90) }],
         egress: vec![Egress { from: "a".into(), price: Some(Money(9.0)), energy: Some(9.0) }],
@@ -193,6 +210,7 @@ pub(crate) fn details() -> Details {
         observed: None,
         measuring: false,
         offers: None,
+        prices: None,
         unstarted: BTreeMap::new(),
         features: Features::ours(),
         components: BTreeMap::from([("shop/web".into(), web)]),

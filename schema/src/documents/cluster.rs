@@ -8,7 +8,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::document;
-use super::node::{Node, Resources};
+use super::node::{INSTANCE_TYPE, Node, Resources, SPOT};
+use super::own_machines::{Electricity, NodePower};
 use super::tenant::Ports;
 use crate::units::{Bandwidth, Bytes, Cpu, EnergyRate, Latency, Money, Span};
 
@@ -52,6 +53,29 @@ pub struct ClusterSpec {
     /// The processor family of the nodes. It selects the power model of `processors` in a `Signals` document.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub processor: Option<String>,
+    /// Where machines of your own stand, as a code of ISO 3166, such as `DE` or `US-CA`. It selects the carbon intensity in the catalog and
+    /// in feeds. Clusters of AWS, Google and Azure need none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(regex(pattern = r"^[A-Z]{2}(-[A-Z0-9]{1,3})?$"))]
+    pub country: Option<String>,
+    /// The name of the power grid in feeds and signals, such as `DK-DK1`. Default: `country`, or that of the provider's region.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(regex(pattern = r"^[A-Za-z0-9][-A-Za-z0-9_]{0,31}$"))]
+    pub grid_zone: Option<String>,
+    /// The power that each node draws, such as `{idleWatts: 3, maxWatts: 7}`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub power: Option<NodePower>,
+    /// Total energy of the site divided by that of its servers, such as `1.2`. Machines without cooling have `1`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1.0))]
+    pub pue: Option<f64>,
+    /// What you pay for the electricity of machines of your own. It adds to the price of their nodes, which then is 0 unless you set it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub electricity: Option<Electricity>,
+    /// The share that you pay less than the prices of the catalog, such as `0.3`. Spot nodes get none. Default: `0`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0.0, max = 1.0))]
+    pub discount: Option<f64>,
     /// Energy, price and bandwidth of the nodes that do not set their own.
     #[serde(default)]
     pub defaults: NodeRates,
@@ -156,7 +180,7 @@ pub struct ClaimLimits {
     /// The memory that all nodes have together for pods, such as `256Gi`. Default: no limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub memory: Option<Bytes>,
-    /// Ignores the prices and other rates in the labels of nodes. `defaults` and signals count instead. Default: `false`.
+    /// Ignores the rates, machine types and regions in the labels of nodes, and measured prices. This document and signals count instead. Default: `false`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub ignore_rates: bool,
 }
@@ -287,6 +311,13 @@ pub struct DeclaredNode {
     #[serde(default = "one")]
     #[schemars(range(min = 1, max = 10000))]
     pub count: u32,
+    /// The machine type of AWS, Google or Azure, such as `m6i.xlarge`. It selects the rates in the catalog.
+    #[serde(default, rename = "type", skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 63))]
+    pub machine_type: Option<String>,
+    /// Whether the nodes are spot machines. Default: `false`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub spot: bool,
     /// The CPU that pods may request on each node, such as `4`.
     pub cpu: Cpu,
     /// The memory that pods may request on each node, such as `16Gi`.
@@ -320,7 +351,10 @@ pub struct DeclaredNode {
 impl DeclaredNode {
     /// Returns the nodes as an agent would report them. With a `count` above 1, their names get a number.
     pub fn nodes(&self) -> impl Iterator<Item = Node> {
-        (1..=self.count).map(|number| Node {
+        let mut labels = self.labels.clone();
+        labels.extend(self.machine_type.clone().map(|name| (INSTANCE_TYPE.to_owned(), name)));
+        labels.extend(self.spot.then(|| (SPOT[0].0.to_owned(), SPOT[0].1.to_owned())));
+        (1..=self.count).map(move |number| Node {
             name: if self.count == 1 { self.name.clone() } else { format!("{}-{number}", self.name) },
             allocatable: Resources {
                 cpu: self.cpu,
@@ -330,7 +364,7 @@ impl DeclaredNode {
                 extended: self.extended.clone(),
             },
             ready: true,
-            labels: self.labels.clone(),
+            labels: labels.clone(),
             energy: self.energy,
             price: self.price,
             bandwidth: self.bandwidth,

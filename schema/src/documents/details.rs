@@ -53,6 +53,9 @@ pub struct Details {
     /// What has not started, by `application/component`. Components without anything are left out.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub unstarted: BTreeMap<ComponentRef, Unstarted>,
+    /// What the nodes really cost. Absent: the agent is older, or has not read the prices yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub prices: Option<Arc<MeasuredPrices>>,
 }
 
 impl Details {
@@ -71,6 +74,18 @@ impl Details {
     pub fn observed(&self, application: &str, component: &str) -> Option<&Observed> {
         self.observed.as_ref().filter(|all| !all.is_empty())?.get(&ComponentRef::new(application, component))
     }
+}
+
+/// The prices of nodes that an agent has read, for example those of OpenCost.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub struct MeasuredPrices {
+    /// When they were read. An agent confirms prices that do not change every few hours.
+    pub time: Timestamp,
+    /// Such as `USD`.
+    pub currency: String,
+    /// Millionths of the currency per hour, by name of the node. Empty if the agent is not set to read prices.
+    pub nodes: BTreeMap<String, u64>,
 }
 
 /// What a component has on its cluster that its manifests do not show.

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::approval::Approval;
+use super::catalog::Catalog;
 use super::document;
 use super::kind::KindEntry;
 use super::maintenance::Maintenance;
@@ -51,6 +52,14 @@ pub struct FleetSpec {
     /// Without it, each proxy is one pod. Adding it restarts the proxies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proxies: Option<Proxies>,
+    /// Takes prices, watts and carbon intensities that nobody has typed from the built-in catalog, such as `{edition: 2026-12}`.
+    /// Default: `defaults` count instead.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub catalog: Option<Catalog>,
+    /// The currency of all prices, such as `EUR`. Default: that of `catalog`; without a catalog, prices are plain numbers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(regex(pattern = r"^[A-Z]{3}$"))]
+    pub currency: Option<String>,
     pub references: References,
     pub defaults: FleetDefaults,
     pub moves: Moves,
@@ -274,6 +283,10 @@ pub struct Moves {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0.0))]
     pub price: Option<f64>,
+    /// Looks ahead: a component moves if its expected gain pays for running it this long, such as `1h`. Default: only the present rates
+    /// count.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub payback: Option<Span>,
     /// How long both copies run during a usual move. It adds to the price of a move. Default: `1m`.
     pub overlap: Span,
     /// The time within which a move has to pay off: what it costs once is spread over this time. Default: `24h`.
@@ -298,6 +311,7 @@ impl Default for Moves {
     fn default() -> Self {
         Self {
             price: None,
+            payback: None,
             overlap: Span::from_secs(60),
             horizon: Span::from_secs(24 * 3600),
             deadline: Span::from_secs(600),

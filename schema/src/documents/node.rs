@@ -37,6 +37,22 @@ pub struct Node {
     pub bandwidth: Option<Bandwidth>,
 }
 
+/// The label with the machine type of a node.
+pub const INSTANCE_TYPE: &str = "node.kubernetes.io/instance-type";
+
+/// The label with the provider's region of a node.
+pub const REGION: &str = "topology.kubernetes.io/region";
+
+/// The labels of spot machines, each with its value. Declared nodes get the first.
+pub const SPOT: [(&str, &str); 6] = [
+    ("qonnect.io/spot", "true"),
+    ("eks.amazonaws.com/capacityType", "SPOT"),
+    ("karpenter.sh/capacity-type", "spot"),
+    ("cloud.google.com/gke-spot", "true"),
+    ("cloud.google.com/gke-preemptible", "true"),
+    ("kubernetes.azure.com/scalesetpriority", "spot"),
+];
+
 /// The conditions that keep pods off a node while they are true, each with the taint that Kubernetes adds for it. Many
 /// distributions add conditions of their own that are true on healthy nodes, such as `EtcdIsVoter` on K3s and `KernelReady`
 /// on EKS.
@@ -53,6 +69,10 @@ pub fn is_pressure(condition: &str) -> bool {
 }
 
 impl Node {
+    pub fn is_spot(&self) -> bool {
+        SPOT.iter().any(|(key, value)| self.labels.get(*key).is_some_and(|own| own == value))
+    }
+
     /// Returns the pressures that keep pods off the node. Agents of version 1 report every condition that is true.
     pub fn real_pressures(&self) -> impl Iterator<Item = &str> {
         self.pressures.iter().map(String::as_str).filter(|condition| is_pressure(condition))

@@ -5,7 +5,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::document;
-use crate::units::{Latency, Money};
+use super::series::{Series, Varying};
+use crate::units::{Latency, Money, Span};
 
 document!(
     /// Prices, power models, carbon intensities, round trips and other rates from one source. They take precedence
@@ -42,6 +43,12 @@ pub struct SignalsSpec {
     /// The carbon intensity of the electricity, by region.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub grid_intensity: Vec<GridIntensity>,
+    /// The price of electricity, by bidding zone.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub electricity: Vec<ElectricityPrice>,
+    /// Prices and intensities that change with time.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub series: Vec<SignalSeries>,
     /// The power usage effectiveness of data centres, by cluster.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pue: Vec<Pue>,
@@ -97,6 +104,57 @@ pub struct GridIntensity {
     /// gCO₂e per kWh.
     #[schemars(range(min = 0.0))]
     pub grams_per_kwh: f64,
+}
+
+/// The price of electricity in a bidding zone.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub struct ElectricityPrice {
+    /// As in `electricity.zone` of the `Cluster` documents.
+    pub zone: String,
+    /// Currency per kWh, without the surcharge of a cluster. It may be negative.
+    pub price: f64,
+}
+
+/// A rate that changes with time.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(from = "SignalSeriesFields", into = "SignalSeriesFields")]
+pub struct SignalSeries {
+    pub rate: Varying,
+    /// The cluster, region or zone.
+    pub name: String,
+    pub series: Series,
+}
+
+/// A rate that changes with time.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+#[schemars(rename = "SignalSeries")]
+struct SignalSeriesFields {
+    rate: Varying,
+    /// For `price` a cluster or a region, for `electricity` a bidding zone, for `gridIntensity` a region, a grid zone or a country.
+    #[serde(rename = "for")]
+    #[schemars(length(min = 1))]
+    name: String,
+    /// When the first value begins, such as `2026-11-21T18:00:00Z`.
+    start: Timestamp,
+    /// How long each value holds, such as `1h`.
+    step: Span,
+    /// `null` is a gap. Values after the present time are a forecast.
+    #[schemars(length(min = 1, max = 10000))]
+    values: Vec<Option<f64>>,
+}
+
+impl From<SignalSeriesFields> for SignalSeries {
+    fn from(SignalSeriesFields { rate, name, start, step, values }: SignalSeriesFields) -> Self {
+        Self { rate, name, series: Series { start, step, values } }
+    }
+}
+
+impl From<SignalSeries> for SignalSeriesFields {
+    fn from(SignalSeries { rate, name, series: Series { start, step, values } }: SignalSeries) -> Self {
+        Self { rate, name, start, step, values }
+    }
 }
 
 /// The power usage effectiveness of a cluster's data centre.

@@ -14,6 +14,7 @@ pub(crate) use super::node::HUGE_PAGES;
 pub use super::node::{Node, PRESSURES, Resources, is_pressure};
 use super::placement::Placement;
 use super::release::Mark;
+use super::series::Feeds;
 use crate::ComponentRef;
 use crate::epoch::Epoch;
 use crate::features::Feature;
@@ -49,6 +50,9 @@ pub struct SnapshotSpec {
     /// When clusters were revoked, by name. Proxies refuse their older certificates.
     #[serde(default, skip_serializing_if = "crate::is_default")]
     pub revoked: BTreeMap<String, Timestamp>,
+    /// What feeds have delivered.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub feeds: Feeds,
 }
 
 /// The brake that freezes all moves because too many clusters fell silent at once. It is released when they answer,

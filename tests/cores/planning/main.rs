@@ -22,6 +22,7 @@ mod optima;
 mod parts;
 mod price_of_moves;
 mod priority;
+mod rates;
 mod reserve;
 mod rollout_bookinfo;
 mod scenario;

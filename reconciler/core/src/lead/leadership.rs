@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use qonnect_schema::api::EventSeverity;
 use qonnect_schema::documents::approval::{Class, Request};
 use qonnect_schema::documents::fleet::Branches;
-use qonnect_schema::revision::{Revision, short_commit};
+use qonnect_schema::revision::short_commit;
 use qonnect_schema::{Epoch, FleetSpec, SnapshotSpec};
 
 use super::approved::Approved;
@@ -16,6 +16,7 @@ use super::forge_view::{ForgeView, ProposalText};
 use super::messages::Effect;
 use super::planning::Planning;
 use super::proposal_review::{NewProposal, ProposalReview};
+use super::unknown_rates::UnknownRates;
 use super::waiting::{self, WaitingMoves};
 use crate::decision::{self, Draft, Input, Rendered};
 use crate::hold::Effective;
@@ -45,6 +46,7 @@ pub(super) struct Leadership {
     /// The applications that are not published, with the reasons. Each was reported by an event.
     held: BTreeMap<String, String>,
     waiting: WaitingMoves,
+    unknown_rates: UnknownRates,
 }
 
 /// The revisions that a decision is made from.
@@ -95,6 +97,7 @@ impl Leadership {
             rendered: Rendered::default(),
             held: BTreeMap::new(),
             waiting: WaitingMoves::default(),
+            unknown_rates: UnknownRates::default(),
         }
     }
 
@@ -122,7 +125,7 @@ impl Leadership {
         let nothing = BTreeSet::new();
         let draft =
             make_draft(&self.fence, newest, (plan, snapshot), knowledge, &nothing, &mut self.rendered);
-        let wake = next_wake(&newest.revision, snapshot).into_iter();
+        let wake = moves::next_deadline(snapshot, &newest.revision).into_iter();
         let approved = sources.approved().map(|approved| &*approved.revision);
         let policy = match sources.approved {
             Approved::Unreadable => Policy::everything(),
@@ -138,6 +141,7 @@ impl Leadership {
         effects.extend(wake.chain(self.planning.next_full_plan()).min().map(Effect::WakeAt));
         self.report_held(held, knowledge, effects);
         self.waiting.report(waiting, knowledge, effects);
+        self.unknown_rates.report(&self.planning, knowledge, effects);
         match (draft, report) {
             (Some(draft), Some(report)) => {
                 self.seek_approval(Unapproved { draft, report, policy }, sources, knowledge, now, effects);
@@ -272,12 +276,4 @@ fn make_draft(
         withheld,
     };
     decision::decide(&input, rendered)
-}
-
-/// Returns the next moment at which time alone is a reason to decide again, such as a deadline of a move or the end of a
-/// signal.
-fn next_wake(revision: &Revision, snapshot: &SnapshotSpec) -> Option<Timestamp> {
-    let signals = revision.signals.values().filter_map(|signals| signals.spec.valid_until);
-    let signals = signals.filter(|until| *until > snapshot.now);
-    signals.chain(moves::next_deadline(snapshot, revision)).min()
 }

@@ -39,6 +39,7 @@ mod proposal_review;
 #[cfg(test)]
 mod tests;
 mod trusted;
+mod unknown_rates;
 mod waiting;
 
 use approved::ApprovedRevision;

@@ -80,6 +80,11 @@ impl Planning {
         bindings
     }
 
+    /// Returns the planner of the last plan, with its input.
+    pub(super) fn last(&self) -> Option<(&Planner, &Revision, &SnapshotSpec)> {
+        self.last.as_ref().map(|last| (&last.planner, &*last.revision, &last.snapshot))
+    }
+
     /// Returns when the next full plan is due.
     pub(super) fn next_full_plan(&self) -> Option<Timestamp> {
         self.full_plan_at

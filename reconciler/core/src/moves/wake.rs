@@ -10,21 +10,22 @@ use qonnect_schema::documents::fleet::Moves;
 use qonnect_schema::documents::placement::{Arrival, ComponentPlacement, GaveUp, Move, MovePhase};
 use qonnect_schema::documents::snapshot::ClusterState;
 use qonnect_schema::revision::{ApplicationSource, Revision};
-use qonnect_schema::{FleetSpec, SignalsSpec, SnapshotSpec, layout};
+use qonnect_schema::{FleetSpec, SnapshotSpec, layout};
 
 use super::fate::Fate;
 use super::time::{after, hour_after};
 use super::{cron, served};
 use crate::placement::{next_maintenance_change, patience_ends};
+use crate::rates;
 
 /// Returns the next moment after the one of the snapshot at which the same documents and reports can lead to another
 /// decision.
 pub fn next_deadline(snapshot: &SnapshotSpec, revision: &Revision) -> Option<Timestamp> {
-    let SnapshotSpec { now, clusters, placements, index: _, finished: _, brake: _, revoked: _ } = snapshot;
+    let SnapshotSpec { now, clusters, placements, index: _, finished: _, brake: _, revoked: _, feeds: _ } = snapshot;
     let Revision {
         fleet,
         applications,
-        signals,
+        signals: _,
         commit: _,
         time: _,
         clusters: documents,
@@ -40,7 +41,7 @@ pub fn next_deadline(snapshot: &SnapshotSpec, revision: &Revision) -> Option<Tim
     let of_clusters = clusters.values().flat_map(|state| of_cluster(state, &fleet.moves));
     let growing = clusters.iter().filter_map(|(name, state)| Some((state, &documents.get(name)?.spec)));
     let of_growth = growing.flat_map(|(state, spec)| state.awaiting_nodes(spec)).map(|(_, end)| end);
-    let of_signals = signals.values().flat_map(|signals| of_signals(&signals.spec));
+    let of_signals = rates::next_change(revision, snapshot);
     let of_fleet = next_maintenance_change(*now, fleet);
     let all = of_components.chain(of_clusters).chain(of_growth).chain(of_signals).chain(of_fleet);
     all.filter(|at| at > now).min()
@@ -110,24 +111,6 @@ fn of_cluster(state: &ClusterState, moves: &Moves) -> impl Iterator<Item = Times
     } = state;
     let gives_up = failing.values().map(|since| patience_ends(*since, moves));
     gives_up.chain(back.map(|back| after(back, moves.failback_after)))
-}
-
-/// Returns the moments at which signals become valid and expire.
-fn of_signals(signals: &SignalsSpec) -> impl Iterator<Item = Timestamp> {
-    let SignalsSpec {
-        time,
-        valid_until,
-        source: _,
-        basis: _,
-        prices: _,
-        power_models: _,
-        processors: _,
-        grid_intensity: _,
-        pue: _,
-        round_trips: _,
-        egress: _,
-    } = signals;
-    valid_until.iter().copied().chain([*time])
 }
 
 /// Returns when the old copy of a component has been kept for long enough for clients outside the fleet.

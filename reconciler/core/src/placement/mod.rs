@@ -40,6 +40,8 @@ mod answers;
 
 pub use answers::calls::calls;
 pub use answers::difference::difference;
+pub use answers::rates::rates;
+pub(crate) use answers::rates::{UnknownRate, describe_unknown};
 pub use answers::reason::{micro, reason, worse_by};
 pub use answers::report::{Line, LineChange, Report, Totals};
 pub use answers::running::explain_running;

@@ -210,7 +210,7 @@ impl Ranking {
             &problem.raw(id, cluster),
             &exchanged,
             moving,
-            problem.would_move(id, cluster),
+            problem.would_move(id, cluster).then(|| problem.uncertain_gain(id, cluster)),
         )
     }
 }

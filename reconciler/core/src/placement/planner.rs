@@ -7,7 +7,7 @@ use qonnect_schema::documents::application::Strategy;
 use qonnect_schema::revision::Revision;
 use qonnect_schema::{Cluster, SnapshotSpec};
 
-use super::ids::ComponentId;
+use super::ids::{ClusterId, ComponentId};
 use super::outcome;
 use super::plan::{ApplicationPlan, OTHERS_MAX, Plan};
 use super::search::Effort;
@@ -102,7 +102,8 @@ impl Planner {
         snapshot: &SnapshotSpec,
         touched: &Touched,
     ) -> BTreeMap<String, Option<ApplicationPlan>> {
-        let mut dirty = BTreeSet::new();
+        self.problem.now = snapshot.now.as_millisecond();
+        let mut dirty = self.postponed();
         let counted = self.newly_counted(revision, snapshot, touched);
         for name in touched.clusters.union(&counted) {
             self.update_cluster(name, revision, snapshot, &mut dirty);
@@ -175,6 +176,19 @@ impl Planner {
             crowded,
             divided: application.divided.clone(),
             components: placements,
+        }
+    }
+
+    /// Returns the components whose planned move has not begun, and rests on a forecast. Its gain may have passed meanwhile.
+    fn postponed(&self) -> BTreeSet<ComponentId> {
+        let looks_ahead = |cluster: ClusterId| !self.problem.clusters[cluster].outlook.is_empty();
+        let waits = |id: &ComponentId| {
+            let ends = self.problem.components[*id].home.zip(self.solution.place(*id));
+            ends.is_some_and(|(home, to)| home != to && (looks_ahead(home) || looks_ahead(to)))
+        };
+        match self.problem.fleet.moves.payback {
+            Some(_) => self.problem.live().filter(waits).collect(),
+            None => BTreeSet::new(),
         }
     }
 
@@ -331,9 +345,10 @@ impl Planner {
             self.problem.update_home(id);
         }
         usage.iter().for_each(|(id, before)| self.problem.update_least_usage(*id, cluster, before));
-        let application = |id: ComponentId| self.problem.components[id].application;
-        for part in usage.chunk_by(|a, b| application(a.0) == application(b.0)) {
-            self.solution.account(&self.problem, application(part[0].0));
+        let applications: BTreeSet<_> = usage.iter().map(|(id, _)| self.problem.components[*id].application).collect();
+        for application in applications {
+            self.problem.update_limits(application);
+            self.solution.account(&self.problem, application);
         }
         dirty.extend(&affected);
         let state = State { problem: &self.problem, solution: &mut self.solution };

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use jiff::Timestamp;
 use qonnect_schema::api::{Details, NodeDetails};
 use qonnect_schema::documents::cluster::LatencyTable;
-use qonnect_schema::documents::details::{Observed, Unstarted};
+use qonnect_schema::documents::details::{MeasuredPrices, Observed, Unstarted};
 use qonnect_schema::documents::measured::Measured;
 use qonnect_schema::documents::offers::Offers;
 use qonnect_schema::documents::placement::{Arrival, Cause, ComponentPlacement, GaveUp, Move, PlacementSpec};
@@ -20,8 +20,8 @@ use qonnect_schema::{Cluster, ClusterSpec, ComponentRef, FleetSpec, Placement, S
 
 use crate::connectivity::access::is_closed;
 use crate::placement::fleet::maintenance::CurrentMaintenance;
-use crate::placement::fleet::signals::CurrentSignals;
 use crate::placement::problem::narrow::{has_failed, patience_ends};
+use crate::rates::{ClusterRates, CurrentSignals};
 use crate::ties::Ties;
 
 /// The applications and clusters that are different since the last plan.
@@ -39,6 +39,7 @@ struct Input<'a> {
     clusters: &'a BTreeMap<String, Cluster>,
     applications: &'a BTreeMap<String, Arc<ApplicationSource>>,
     signals: CurrentSignals<'a>,
+    snapshot: &'a SnapshotSpec,
     maintenance: CurrentMaintenance<'a>,
     now: Timestamp,
     states: &'a BTreeMap<String, ClusterState>,
@@ -48,10 +49,11 @@ struct Input<'a> {
 
 impl Touched {
     /// Compares the input of the last plan with the current one. Returns `None` if everything has to be planned from scratch, because the set
-    /// of clusters, a round trip or `fleet.yaml` is different.
+    /// of clusters, a round trip, a forecast in Git or `fleet.yaml` is different.
     pub fn between(before: (&Revision, &SnapshotSpec), now: (&Revision, &SnapshotSpec)) -> Option<Self> {
         let [old, new] = [before, now].map(|(revision, snapshot)| Input::new(revision, snapshot));
-        if old.fleet != new.fleet || !old.has_same_round_trips(&new) {
+        let has_other_forecasts = new.fleet.moves.payback.is_some() && before.0.signals != now.0.signals;
+        if old.fleet != new.fleet || has_other_forecasts || !old.has_same_round_trips(&new) {
             return None;
         }
         let clusters =
@@ -77,14 +79,15 @@ impl<'a> Input<'a> {
     fn new(revision: &'a Revision, snapshot: &'a SnapshotSpec) -> Self {
         let Revision { fleet, clusters, signals, applications, commit: _, time: _, tenants: _, held: _ } =
             revision;
-        // The brake holds moves back, not plans.
-        let SnapshotSpec { now, clusters: states, placements, finished, index: _, brake: _, revoked: _ } =
+        // The brake holds moves back, not plans. Feeds are compared with the rates of each cluster.
+        let SnapshotSpec { now, clusters: states, placements, finished, index: _, brake: _, revoked: _, feeds: _ } =
             snapshot;
         Self {
             fleet,
             clusters,
             applications,
             signals: CurrentSignals::at(*now, signals),
+            snapshot,
             maintenance: CurrentMaintenance::at(*now, fleet),
             now: *now,
             states,
@@ -103,14 +106,14 @@ impl<'a> Input<'a> {
 
     /// Returns whether planning reads anything else about a cluster than before, apart from its round trips.
     fn differs_in_cluster(&self, new: &Self, name: &str, cluster: &Cluster) -> bool {
-        let defaults = &new.fleet.defaults;
+        let rates = |input: &Self| ClusterRates::new(input.fleet, &input.signals, input.snapshot, cluster).version();
         let closed =
             |input: &Self| is_closed(input.fleet.connectivity, input.clusters, input.states, cluster);
         self.clusters[name] != *cluster
             || closed(self) != closed(new)
             || !are_alike(self.states.get(name), new.states.get(name), have_same_condition)
             || self.maintenance.until(cluster) != new.maintenance.until(cluster)
-            || self.signals.of(cluster, defaults) != new.signals.of(cluster, defaults)
+            || rates(self) != rates(new)
     }
 
     /// Returns whether an application is new or changed, or whether its components run elsewhere than before.
@@ -221,6 +224,12 @@ fn location<'a>(
         outbound_only: _,
         relay: _,
         processor: _,
+        country: _,
+        grid_zone: _,
+        power: _,
+        pue: _,
+        electricity: _,
+        discount: _,
         defaults: _,
         egress: _,
         nodes: _,
@@ -264,9 +273,9 @@ fn stuck(state: &ClusterState) -> impl Iterator<Item = &ComponentRef> {
     state.unstarted().filter(|(_, unstarted)| unstarted.stuck).map(|(component, _)| component)
 }
 
-/// The nodes of a cluster, their details, and what it offers beside them.
+/// The nodes of a cluster, their details, what it offers beside them, and their prices.
 type ReportedNodes<'a> =
-    (&'a Option<Vec<Node>>, &'a Option<BTreeMap<String, NodeDetails>>, &'a Option<Arc<Offers>>);
+    (&'a Option<Vec<Node>>, &'a Option<BTreeMap<String, NodeDetails>>, &'a Option<Arc<Offers>>, &'a Option<Arc<MeasuredPrices>>);
 
 /// Returns what planning reads of the state of a cluster: its status, its nodes, and the components that it reports Ready.
 fn condition(state: &ClusterState) -> (ClusterStatus, ReportedNodes<'_>, impl Iterator<Item = (&str, &str)>) {
@@ -292,6 +301,7 @@ fn condition(state: &ClusterState) -> (ClusterStatus, ReportedNodes<'_>, impl It
             Details {
                 nodes: node_details,
                 offers,
+                prices,
                 features: _,
                 components: _,
                 kept_claims: _,
@@ -318,7 +328,7 @@ fn condition(state: &ClusterState) -> (ClusterStatus, ReportedNodes<'_>, impl It
         } = status;
         (*health == Health::Ready).then_some((application.as_str(), component.as_str()))
     });
-    (*status, (nodes, node_details, offers), ready)
+    (*status, (nodes, node_details, offers, prices), ready)
 }
 
 /// The parts of a placement that planning reads: its cluster, the cluster that it is leaving, whether its move was rolled back, the

@@ -3,6 +3,7 @@
 pub(super) mod calls;
 pub(super) mod difference;
 pub(super) mod notes;
+pub(super) mod rates;
 pub(super) mod reason;
 pub(super) mod report;
 pub(super) mod running;

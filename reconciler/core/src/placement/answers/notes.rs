@@ -3,13 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use qonnect_schema::documents::application::{Constraints, Objectives};
 use qonnect_schema::documents::component::Component;
 use qonnect_schema::revision::{ApplicationSource, Revision};
-use qonnect_schema::{Cluster, SnapshotSpec, kinds};
+use qonnect_schema::{SnapshotSpec, kinds};
 
-use crate::placement::fleet::cluster::known_nodes;
-use crate::placement::fleet::signals::CurrentSignals;
+use super::rates;
+use crate::rates::{ClusterRates, CurrentSignals, Source};
 use crate::render::startup;
 use crate::text::name_first;
 use crate::ties::{self, Ties};
@@ -19,63 +18,28 @@ const NAMED_MAX: usize = 3;
 
 /// Returns the notes, one sentence each. Values that no application weighs or limits are left out.
 pub(crate) fn notes(revision: &Revision, snapshot: &SnapshotSpec) -> Vec<String> {
-    let signals = CurrentSignals::at(snapshot.now, &revision.signals);
-    let defaults = &revision.fleet.defaults;
     let mut notes = silent(revision, snapshot.now);
     notes.extend(data(revision, snapshot));
     notes.extend(of_components(revision));
-    let clusters = || revision.clusters.values();
-    let nodes = |cluster: &Cluster| known_nodes(cluster, snapshot.clusters.get(cluster.name()));
-    let mut note = |what: &str, missing: BTreeSet<&str>, default: String| {
-        if !missing.is_empty() {
-            notes.push(format!(
-                "{what} is unknown for {}: the fleet's default of {default} counts",
-                name_first(&missing, NAMED_MAX)
-            ));
-        }
-    };
-    let names = |unknown: &dyn Fn(&Cluster) -> bool| -> BTreeSet<&str> {
-        clusters().filter(|cluster| unknown(cluster)).map(Cluster::name).collect()
-    };
-    if weighs(revision, |objectives| objectives.cost, |limits| limits.max_cost_per_hour.is_some()) {
-        let unknown = |cluster: &Cluster| {
-            !signals.prices.contains_key(cluster.name())
-                && cluster.spec.defaults.price.is_none()
-                && nodes(cluster).iter().any(|node| node.price.is_none())
-        };
-        note("the price of nodes", names(&unknown), format!("{} per hour", defaults.price.0));
-    }
-    let carbon =
-        weighs(revision, |objectives| objectives.carbon, |limits| limits.max_carbon_per_hour.is_some());
-    if carbon || weighs(revision, |objectives| objectives.energy, |limits| limits.max_power.is_some()) {
-        let unknown = |cluster: &Cluster| {
-            !signals.power.contains_key(cluster.name())
-                && signals.processor(cluster).is_none()
-                && cluster.spec.defaults.energy.is_none()
-                && nodes(cluster).iter().any(|node| node.energy.is_none())
-        };
-        let default = format!("{} kWh per vCPU-hour", defaults.energy.0);
-        note("the energy of vCPUs", names(&unknown), default);
-    }
+    notes.extend(rates::notes(revision, snapshot));
     if sends(revision) {
-        let unknown = |cluster: &Cluster| signals.egress(cluster).price.is_none();
-        let default = format!("{} per GB", defaults.egress.price.0);
-        note("the price of egress", names(&unknown), default);
-        let unknown = |cluster: &Cluster| signals.egress(cluster).energy.is_none();
-        let default = format!("{} kWh per GB", defaults.egress.energy);
-        note("the energy of egress", names(&unknown), default);
-    }
-    if carbon {
-        let unknown = |cluster: &Cluster| !signals.pue.contains_key(cluster.name());
-        note("the PUE", names(&unknown), defaults.pue.to_string());
-        let regions = clusters().map(|cluster| cluster.spec.region.as_deref().unwrap_or_default());
-        let regions = regions.filter(|region| !signals.intensity.contains_key(*region));
-        let regions =
-            regions.map(|region| if region.is_empty() { "clusters without a region" } else { region });
-        let default = format!("{} gCO2e/kWh", defaults.grid_intensity);
-        note("the grid intensity", regions.collect(), default);
+        notes.extend(egress(revision, snapshot));
     }
     notes
+}
+
+/// Returns a note about each rate of egress that only the fleet's default gives.
+fn egress(revision: &Revision, snapshot: &SnapshotSpec) -> Vec<String> {
+    let signals = CurrentSignals::at(snapshot.now, &revision.signals);
+    let of = |cluster| ClusterRates::new(&revision.fleet, &signals, snapshot, cluster).egress();
+    let all: Vec<_> = revision.clusters.iter().map(|(name, cluster)| (name, of(cluster))).collect();
+    let note = |(at, (what, unit)): (usize, (&str, &str))| {
+        let missing = || all.iter().filter(move |(_, rates)| matches!(rates[at].source, Source::Fleet));
+        let default = missing().next()?.1[at].value;
+        let clusters = name_first(missing().map(|(name, _)| name), NAMED_MAX);
+        Some(format!("the {what} of egress is unknown for {clusters}: the fleet's default of {default} {unit} counts"))
+    };
+    [("price", "per GB"), ("energy", "kWh per GB")].into_iter().enumerate().filter_map(note).collect()
 }
 
 /// Returns what is unknown about a component, each with the line that would make it known.
@@ -140,12 +104,6 @@ fn silent(revision: &Revision, now: Timestamp) -> Vec<String> {
             _ => None,
         })
         .collect()
-}
-
-/// Returns whether any application has a weight or a limit.
-fn weighs(revision: &Revision, weight: fn(&Objectives) -> f64, limit: fn(&Constraints) -> bool) -> bool {
-    let mut specs = revision.applications.values().map(|source| &source.application.spec);
-    specs.any(|spec| weight(&spec.objectives) > 0.0 || limit(&spec.constraints))
 }
 
 /// Returns whether any component has traffic, or state that a move copies.

@@ -1,19 +1,18 @@
 //! Names the source of each value in a score: a signal, the nodes, a document, or a default.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use qonnect_schema::documents::application::Strategy;
-use qonnect_schema::documents::cluster::EgressRates;
-use qonnect_schema::documents::signals::Egress;
-use qonnect_schema::documents::snapshot::Node;
+use qonnect_schema::documents::node::Node;
 use qonnect_schema::revision::Revision;
 use qonnect_schema::{Cluster, SignalsSpec, SnapshotSpec};
 
-use crate::placement::fleet::cluster::known_nodes;
+use crate::placement::fleet::cluster::seen_nodes;
+use crate::placement::fleet::objective::UNCERTAIN_GAIN;
 use crate::placement::fleet::raw::{OBJECTIVES, Objective};
-use crate::placement::fleet::signals::valid;
 use crate::placement::plan::ApplicationPlan;
 use crate::placement::planner::Planner;
+use crate::rates::{ClusterRates, CurrentSignals, Rate, Source, valid};
 
 /// The source of values that nothing else provides.
 const FLEET: &str = "the fleet's defaults";
@@ -36,7 +35,8 @@ pub(super) fn name_sources(
     if plan.strategy != Strategy::Optimal {
         return;
     }
-    let sources = Sources { revision, snapshot };
+    let signals = CurrentSignals::at(snapshot.now, &revision.signals);
+    let sources = Sources { revision, snapshot, signals: &signals };
     let calls = calls(plan, revision, application);
     let home = |component: &str| plan.components.get(component)?.cluster.clone();
     let named: Vec<(String, Vec<String>)> = plan
@@ -78,6 +78,7 @@ fn calls(plan: &ApplicationPlan, revision: &Revision, application: &str) -> Vec<
 struct Sources<'a> {
     revision: &'a Revision,
     snapshot: &'a SnapshotSpec,
+    signals: &'a CurrentSignals<'a>,
 }
 
 impl Sources<'_> {
@@ -88,90 +89,62 @@ impl Sources<'_> {
             return self.of_objective(objective, here);
         }
         let ends: Vec<_> = std::iter::once(here).chain(there.iter().copied()).collect();
-        let energy = || self.leaving(&ends, |rates| rates.energy.is_some(), |egress| egress.energy.is_some());
+        let egress = |at: usize| each(&ends, |end| dated(&self.rates(end).egress()[at]));
+        let moves = &self.revision.fleet.moves;
         match term {
             "communication" => each(there, |other| self.round_trip(here, other)),
-            "egress" => self.leaving(&ends, |rates| rates.price.is_some(), |egress| egress.price.is_some()),
-            "network energy" => energy(),
-            "network carbon" => format!("{}; grid: {}", energy(), each(&ends, |end| self.grid(end))),
-            _ if self.revision.fleet.moves.price.is_none() => "a fifth of its present score".into(),
+            "egress" => egress(0),
+            "network energy" => egress(1),
+            "network carbon" => format!("{}; grid: {}", egress(1), each(&ends, |end| self.grid(end))),
+            UNCERTAIN_GAIN => "the part of the gain that rests on guesses or estimates, or will not last".into(),
+            _ if moves.price.is_none() && moves.payback.is_none() => "a fifth of its present score".into(),
             _ => "moves of the fleet".into(),
         }
     }
 
     fn of_objective(&self, objective: Objective, here: &Cluster) -> String {
+        let (rates, now) = (self.rates(here), self.snapshot.now);
+        let energy = || self.of_nodes(here, |node, is_declared| dated(&rates.power(node, is_declared)));
         match objective {
-            Objective::Cost => self.price(here),
-            Objective::Energy => self.energy(here),
+            Objective::Cost => {
+                let nodes = self.of_nodes(here, |node, is_declared| dated(&rates.price(node, is_declared, now)));
+                let with = |electricity| format!("nodes: {nodes}; electricity: {}", dated(&electricity));
+                rates.electricity(now).map(with).unwrap_or(nodes)
+            }
+            Objective::Energy => energy(),
             Objective::Carbon => {
-                let (energy, pue, grid) = (self.energy(here), self.pue(here), self.grid(here));
-                format!("energy: {energy}; PUE: {pue}; grid: {grid}")
+                format!("energy: {}; PUE: {}; grid: {}", energy(), dated(&rates.pue()), self.grid(here))
             }
             Objective::Performance => {
-                let rates = here.spec.defaults.bandwidth.is_some();
-                format!("bandwidth: {}", self.rated(here, |node| node.bandwidth.is_some(), rates))
+                let bandwidth = self.of_nodes(here, |node, is_declared| dated(&rates.bandwidth(node, is_declared)));
+                let speed = self.revision.fleet.catalog.as_ref().map(|_| "; the catalog does not know how fast a vCPU is");
+                format!("bandwidth: {bandwidth}{}", speed.unwrap_or_default())
             }
         }
+    }
+
+    fn rates<'a>(&'a self, cluster: &'a Cluster) -> ClusterRates<'a> {
+        ClusterRates::new(&self.revision.fleet, self.signals, self.snapshot, cluster)
+    }
+
+    fn grid(&self, cluster: &Cluster) -> String {
+        dated(&self.rates(cluster).intensity(self.snapshot.now))
+    }
+
+    /// Returns the sources of a rate that each node has for itself.
+    fn of_nodes(&self, cluster: &Cluster, source: impl Fn(&Node, bool) -> String) -> String {
+        let nodes = seen_nodes(cluster, self.snapshot.clusters.get(cluster.name()));
+        let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+        nodes.iter().for_each(|seen| *counts.entry(source(&seen.node, seen.is_declared)).or_default() += 1);
+        let Some((last, _)) = counts.pop_last() else { return "it has no nodes".into() };
+        let some = counts.iter().map(|(source, count)| format!("{source} for {count} of {}, ", nodes.len()));
+        if counts.is_empty() { last } else { format!("{}{last} for the others", some.collect::<String>()) }
     }
 
     /// Returns the newest valid document of signals that has a value.
     fn signal(&self, says: impl Fn(&SignalsSpec) -> bool) -> Option<String> {
-        let newest_first = valid(self.snapshot.now, &self.revision.signals).into_iter().rev();
-        let mut saying = newest_first.filter(|(_, signals)| says(&signals.spec));
-        saying.next().map(|(path, signals)| format!("{path} ({})", signals.spec.source))
-    }
-
-    fn price(&self, cluster: &Cluster) -> String {
-        let said = self.signal(|spec| spec.prices.iter().any(|price| price.cluster == cluster.name()));
-        let rates = cluster.spec.defaults.price.is_some();
-        said.unwrap_or_else(|| self.rated(cluster, |node| node.price.is_some(), rates))
-    }
-
-    fn energy(&self, cluster: &Cluster) -> String {
-        let family = cluster.spec.processor.as_deref();
-        let power = self.signal(|spec| spec.power_models.iter().any(|model| model.cluster == cluster.name()));
-        let processor =
-            || self.signal(|spec| spec.processors.iter().any(|one| Some(one.family.as_str()) == family));
-        let rates = cluster.spec.defaults.energy.is_some();
-        power.or_else(processor).unwrap_or_else(|| self.rated(cluster, |node| node.energy.is_some(), rates))
-    }
-
-    fn pue(&self, cluster: &Cluster) -> String {
-        let said = self.signal(|spec| spec.pue.iter().any(|pue| pue.cluster == cluster.name()));
-        said.unwrap_or_else(|| FLEET.into())
-    }
-
-    fn grid(&self, cluster: &Cluster) -> String {
-        let region = cluster.spec.region.as_deref();
-        let said =
-            self.signal(|spec| spec.grid_intensity.iter().any(|grid| Some(grid.region.as_str()) == region));
-        said.unwrap_or_else(|| FLEET.into())
-    }
-
-    /// Returns the sources of a rate that a node can set for itself. `document` tells whether the document of the cluster has a default.
-    fn rated(&self, cluster: &Cluster, says: impl Fn(&Node) -> bool, document: bool) -> String {
-        let state = self.snapshot.clusters.get(cluster.name());
-        let nodes = known_nodes(cluster, state);
-        let is_reported = state.is_some_and(|state| state.nodes.is_some());
-        let own = if is_reported { "labels of its nodes" } else { "its document's nodes" };
-        let rest = if document { "its document's defaults" } else { FLEET };
-        match nodes.iter().filter(|node| says(node)).count() {
-            0 => rest.into(),
-            all if all == nodes.len() => own.into(),
-            some => format!("{own} for {some} of {}, {rest} for the others", nodes.len()),
-        }
-    }
-
-    /// Returns the sources of a rate of egress, for the clusters at the ends of dependencies.
-    fn leaving(&self, ends: &[&Cluster], own: fn(&EgressRates) -> bool, says: fn(&Egress) -> bool) -> String {
-        let signal = |from: &str| {
-            self.signal(|spec| spec.egress.iter().any(|egress| egress.from == from && says(egress)))
-        };
-        each(ends, |end| {
-            let document = || own(&end.spec.egress).then(|| "its document".to_owned());
-            let region = || signal(end.spec.region.as_deref()?);
-            signal(end.name()).or_else(document).or_else(region).unwrap_or_else(|| FLEET.into())
-        })
+        let mut newest_first = valid(self.snapshot.now, &self.revision.signals).into_iter().rev();
+        newest_first.find(|(_, spec)| says(spec)).map(|(path, spec)| format!("{path} ({})", spec.source))
     }
 
     /// Returns the source of the round trip between two clusters, by the order in [`latency`](crate::placement::fleet::latency).
@@ -204,6 +177,14 @@ impl Sources<'_> {
         let signal = regions.filter(|(a, b)| a != b).and_then(|(a, b)| between(a, b));
         let documents = (toward(a, b) || toward(b, a)).then(|| "their documents, by region".to_owned());
         signal.or(documents).unwrap_or_else(|| FLEET.into())
+    }
+}
+
+/// Returns the source of a rate. That of a feed or a measurement has its time, which no document in Git shows.
+fn dated<T>(rate: &Rate<'_, T>) -> String {
+    match rate.time().filter(|_| rate.ended.is_none() && !matches!(rate.source, Source::Signal(_))) {
+        Some(time) => format!("{}, as of {time:.0}", rate.describe()),
+        None => rate.describe(),
     }
 }
 

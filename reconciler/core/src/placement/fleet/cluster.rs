@@ -1,24 +1,23 @@
 //! A cluster as planning reads it: its nodes with their free capacity, their prices, their energy and their speed.
-//!
-//! A rate comes from the first of these that has it: a valid signal, the node itself (its label, or its entry in the
-//! `Cluster` document until an agent has reported), the defaults of the cluster, the defaults of the fleet.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use jiff::Timestamp;
-use qonnect_schema::documents::cluster::{DeclaredNode, Taint};
-use qonnect_schema::documents::fleet::FleetDefaults;
+use qonnect_schema::api::RateKind;
+use qonnect_schema::documents::cluster::Taint;
+use qonnect_schema::documents::node::INSTANCE_TYPE;
 use qonnect_schema::documents::offers::Offers;
 use qonnect_schema::documents::snapshot::{ClusterState, ClusterStatus, Node};
 use qonnect_schema::{Cluster, ComponentRef, scheduling};
 
 use super::maintenance::CurrentMaintenance;
 use super::nodes::{KnownRules, NodeSets, PlannedNode, SeenNode};
-use super::raw::Raw;
+use super::outlook::{Doubts, Moment, outlook};
+use super::raw::{Objective, Raw};
 use super::requests::PodCount;
 use super::resources::{Amounts, ExtendedResources, RESOURCES, sum_and_largest};
-use super::signals::{ClusterSignals, CurrentSignals, PowerModel};
+use crate::rates::{ClusterRates, Power, PowerModel};
 
 /// The most labels that added nodes take from existing ones. Each added node holds a copy.
 const COMMON_LABELS_MAX: usize = 100;
@@ -43,13 +42,14 @@ pub(crate) struct PlannedCluster {
     pub(crate) unready: Vec<String>,
     /// The types of all nodes, also of those that accept no pods: costs must not change when a node becomes unhealthy.
     pub(crate) node_types: Vec<NodeType>,
-    /// The power that each node draws, if a signal gives it for this cluster.
-    pub(crate) power: Option<PowerModel>,
-    /// The power that each vCPU draws, if a signal gives it for the processors of this cluster.
-    pub(crate) processor: Option<PowerModel>,
     pub(crate) pue: f64,
     /// The intensity of the power grid, in gCO₂e per kWh.
     pub(crate) intensity: f64,
+    /// Currency per kWh, if the price of the nodes does not cover it.
+    pub(crate) electricity: Option<f64>,
+    pub(crate) doubts: Doubts,
+    /// With `moves.payback`: the present rates and those that are expected. Empty if no change is expected.
+    pub(crate) outlook: Vec<Moment>,
     /// The value of each objective for one GB of egress.
     pub(crate) egress: Raw,
     /// For each resource, the most that is free on one open node.
@@ -71,32 +71,27 @@ pub(crate) struct NodeType {
     pub(crate) allocatable: Amounts,
     /// Currency per node-hour.
     pub(crate) price: f64,
-    /// kWh per vCPU-hour.
+    pub(crate) power: Power,
+    /// The kWh per vCPU-hour that `strategy: borda` ranks by.
     pub(crate) energy: f64,
     /// Bits per second.
     pub(crate) bandwidth: u64,
 }
 
-/// Returns the nodes that the agent has reported, else those of the document.
-pub(crate) fn known_nodes(cluster: &Cluster, state: Option<&ClusterState>) -> Vec<Node> {
-    let reported = state.and_then(|state| state.nodes.clone());
-    reported.unwrap_or_else(|| cluster.spec.nodes.iter().flat_map(DeclaredNode::nodes).collect())
-}
-
-/// Returns the known nodes in the order of names, and then those that the cluster may add.
-fn seen_nodes(cluster: &Cluster, state: Option<&ClusterState>) -> Vec<SeenNode> {
+/// Returns the nodes that the agent has reported, else those of the document, in the order of names. Those that the cluster may add follow.
+pub(crate) fn seen_nodes(cluster: &Cluster, state: Option<&ClusterState>) -> Vec<SeenNode> {
     let spec = &cluster.spec;
     let seen = |node: Node, taints: &[Taint], has_all_labels: bool| SeenNode {
         taints: scheduling::keeps_new_pods_off(&node, taints),
         has_all_labels,
         admits_extended: spec.extended_resource_toleration,
         is_added: false,
+        is_declared: true,
         node,
     };
     let mut all = Vec::new();
-    match state.filter(|state| state.nodes.is_some()) {
-        Some(reported) => {
-            let mut nodes = known_nodes(cluster, state);
+    match state.and_then(|state| Some((state, state.nodes.clone()?))) {
+        Some((reported, mut nodes)) => {
             nodes.sort_by(|a, b| a.name.cmp(&b.name));
             spec.limits.apply(&mut nodes);
             let details = reported.details.nodes.as_ref();
@@ -105,7 +100,8 @@ fn seen_nodes(cluster: &Cluster, state: Option<&ClusterState>) -> Vec<SeenNode> 
                 let taints =
                     own.into_iter().flat_map(|own| &own.taints).filter_map(|taint| taint.parse().ok());
                 let taints: Vec<Taint> = taints.collect();
-                all.push(seen(node, &taints, details.is_some() && own.is_none_or(|own| !own.more_labels)));
+                let has_all_labels = details.is_some() && own.is_none_or(|own| !own.more_labels);
+                all.push(SeenNode { is_declared: false, ..seen(node, &taints, has_all_labels) });
             }
         }
         None => {
@@ -119,7 +115,10 @@ fn seen_nodes(cluster: &Cluster, state: Option<&ClusterState>) -> Vec<SeenNode> 
         let existing: Vec<Node> = all.iter().map(|seen| seen.node.clone()).collect();
         let common = common_labels(&existing);
         for (mut node, pool) in growth.added(&existing, &spec.limits) {
-            for (key, value) in &common {
+            // A pool of another size has another machine type. Nodes keep up to a quarter of their CPU for the system.
+            let is_alike = |first: &Node| first.allocatable.cpu.0.abs_diff(pool.cpu.0) <= pool.cpu.0 / 4;
+            let has_type = !spec.limits.ignore_rates && existing.first().is_some_and(is_alike);
+            for (key, value) in common.iter().filter(|(key, _)| has_type || **key != INSTANCE_TYPE) {
                 node.labels.entry((*key).to_owned()).or_insert_with(|| (*value).to_owned());
             }
             node.labels.insert(scheduling::HOSTNAME.into(), node.name.clone());
@@ -143,15 +142,19 @@ fn common_labels(nodes: &[Node]) -> BTreeMap<&str, &str> {
 impl PlannedCluster {
     pub(crate) fn new(
         cluster: &Cluster,
-        signals: &CurrentSignals<'_>,
-        defaults: &FleetDefaults,
+        rates: &ClusterRates<'_>,
         state: Option<&ClusterState>,
         maintenance: &CurrentMaintenance<'_>,
         (extended, rules): (&ExtendedResources, &KnownRules),
         is_closed: bool,
     ) -> Self {
-        let ClusterSignals { price, power, processor, pue, intensity, egress } =
-            signals.of(cluster, defaults);
+        let mut doubts = Doubts::default();
+        let intensity = doubts.note(RateKind::GridIntensity, rates.intensity(rates.now));
+        let mut egress = Raw::default();
+        let [price, energy] = rates.egress().map(|rate| rate.value);
+        egress[Objective::Cost] = price;
+        egress[Objective::Energy] = energy;
+        egress[Objective::Carbon] = energy * intensity;
         let unstarted = state.into_iter().flat_map(|state| state.unstarted());
         let mut info = Self {
             name: cluster.name().to_owned(),
@@ -163,10 +166,11 @@ impl PlannedCluster {
             sets: NodeSets::default(),
             unready: Vec::new(),
             node_types: Vec::new(),
-            power,
-            processor,
-            pue,
+            pue: doubts.note(RateKind::Pue, rates.pue()),
             intensity,
+            electricity: rates.electricity(rates.now).map(|rate| doubts.note(RateKind::Electricity, rate)),
+            doubts,
+            outlook: Vec::new(),
             egress,
             largest: [0; RESOURCES],
             sum: [0; RESOURCES],
@@ -174,16 +178,25 @@ impl PlannedCluster {
             offers: state.and_then(|state| state.details.offers.clone()),
             stuck: unstarted.filter(|(_, unstarted)| unstarted.stuck).map(|(name, _)| name.clone()).collect(),
         };
-        for seen in seen_nodes(cluster, state) {
-            let (node, rates) = (&seen.node, &cluster.spec.defaults);
+        let mut first_of_types = Vec::new();
+        for seen in seen_nodes(cluster, state).into_iter().map(Arc::new) {
+            let (node, is_declared) = (&seen.node, seen.is_declared);
             let node_type = NodeType {
                 count: u32::from(!seen.is_added),
                 allocatable: extended.amounts(&node.allocatable),
-                price: price.unwrap_or_else(|| node.price.or(rates.price).unwrap_or(defaults.price).0),
-                energy: node.energy.or(rates.energy).unwrap_or(defaults.energy).0,
-                bandwidth: node.bandwidth.or(rates.bandwidth).unwrap_or(defaults.bandwidth).0,
+                price: info.doubts.note(RateKind::Price, rates.price(node, is_declared, rates.now)),
+                power: info.doubts.note(RateKind::Power, rates.power(node, is_declared)),
+                energy: rates.own_power(node, is_declared).value.per_vcpu(node),
+                bandwidth: rates.bandwidth(node, is_declared).value,
             };
-            info.add_node(seen, extended, node_type);
+            info.add_node(&seen, extended, node_type);
+            if first_of_types.len() < info.node_types.len() {
+                first_of_types.push(seen);
+            }
+        }
+        if rates.looks_ahead() {
+            let types = first_of_types.iter().zip(&info.node_types).map(|(seen, nodes)| (&**seen, nodes.count));
+            info.outlook = outlook(rates, &types.collect::<Vec<_>>());
         }
         if info.nodes.iter().any(|node| node.seen.is_added) {
             let existing = info.nodes.iter().filter(|node| !node.seen.is_added);
@@ -201,10 +214,12 @@ impl PlannedCluster {
     pub(crate) fn rates(&self) -> Vec<u64> {
         let Self {
             node_types,
-            power,
-            processor,
             pue,
             intensity,
+            electricity,
+            // Part of the price of a move, which is computed for each cluster.
+            doubts: _,
+            outlook: _,
             // Part of the costs of dependencies, which are computed for each cluster.
             egress: _,
             // These decide whether pods fit, not what they cost.
@@ -222,28 +237,16 @@ impl PlannedCluster {
             offers: _,
             stuck: _,
         } = self;
-        let bits = |power: &Option<PowerModel>| {
-            power.map_or([u64::MAX; 2], |PowerModel { idle_watts, max_watts }| {
-                [idle_watts.to_bits(), max_watts.to_bits()]
-            })
-        };
-        let mut rates = vec![pue.to_bits(), intensity.to_bits()];
-        rates.extend([bits(power), bits(processor)].as_flattened());
-        for NodeType { count, allocatable, price, energy, bandwidth } in node_types {
-            rates.extend([u64::from(*count), price.to_bits(), energy.to_bits(), *bandwidth]);
+        let mut rates = vec![pue.to_bits(), intensity.to_bits(), electricity.unwrap_or(0.0).to_bits()];
+        for NodeType { count, allocatable, price, power, energy: _, bandwidth } in node_types {
+            rates.extend([u64::from(*count), price.to_bits(), *bandwidth]);
+            rates.extend(match power {
+                Power::Model(PowerModel { idle_watts, max_watts }) => [idle_watts.to_bits(), max_watts.to_bits()],
+                Power::PerVcpu(energy) => [u64::MAX, energy.to_bits()],
+            });
             rates.extend(allocatable);
         }
         rates
-    }
-
-    /// Returns the power that a node draws: by the model of the cluster, else by that of its processors.
-    pub(crate) fn power_of(&self, node_type: &NodeType) -> Option<PowerModel> {
-        let vcpus = node_type.allocatable[0] as f64 / 1000.0;
-        let all = |each: PowerModel| PowerModel {
-            idle_watts: each.idle_watts * vcpus,
-            max_watts: each.max_watts * vcpus,
-        };
-        self.power.or(self.processor.map(all))
     }
 
     /// Returns the nodes that take pods without tolerations.
@@ -263,7 +266,7 @@ impl PlannedCluster {
         1 + i64::from((0..RESOURCES).any(|i| wanted(i) > existing[i]))
     }
 
-    fn add_node(&mut self, seen: SeenNode, extended: &ExtendedResources, node_type: NodeType) {
+    fn add_node(&mut self, seen: &Arc<SeenNode>, extended: &ExtendedResources, node_type: NodeType) {
         let alike = |known: &NodeType| NodeType { count: node_type.count, ..*known } == node_type;
         let index = self.node_types.iter().position(alike).unwrap_or(self.node_types.len());
         match self.node_types.get_mut(index) {
@@ -271,11 +274,11 @@ impl PlannedCluster {
             None => self.node_types.push(node_type),
         }
         if !seen.node.ready {
-            self.unready.push(seen.node.name);
+            self.unready.push(seen.node.name.clone());
             return;
         }
         let foreign = extended.amounts(&seen.node.foreign);
         let free = std::array::from_fn(|i| node_type.allocatable[i].saturating_sub(foreign[i]));
-        self.nodes.push(PlannedNode { free, node_type: index, seen: Arc::new(seen) });
+        self.nodes.push(PlannedNode { free, node_type: index, seen: seen.clone() });
     }
 }

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use qonnect_schema::documents::fleet::FleetDefaults;
 use qonnect_schema::{Cluster, ClusterSpec, SnapshotSpec};
 
-use super::signals::CurrentSignals;
+use crate::rates::CurrentSignals;
 use crate::placement::ids::{ClusterId, Id, IdVec, SiteId};
 
 /// Round trips in microseconds.

@@ -72,6 +72,15 @@ impl Limits {
         self.most.iter().any(Option::is_some)
     }
 
+    /// Raises the limits of some objectives to a usage, where they are below it.
+    pub(crate) fn tolerate(&mut self, is_unsure: impl Fn(Objective) -> bool, used: impl Fn() -> Usage) {
+        for (i, most) in self.most.iter_mut().enumerate() {
+            if let Some(most) = most.as_mut().filter(|_| is_unsure(TABLE[i].objective)) {
+                *most = used()[i].max(*most);
+            }
+        }
+    }
+
     /// Returns the index of the first limit that is exceeded.
     pub(crate) fn broken(&self, used: &Usage) -> Option<usize> {
         (0..LIMITS).find(|i| self.most[*i].is_some_and(|most| used[*i] > most))

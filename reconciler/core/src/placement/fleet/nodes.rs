@@ -35,6 +35,8 @@ pub(crate) struct SeenNode {
     pub(crate) admits_extended: bool,
     /// True if the node does not exist, and its cluster would add it.
     pub(crate) is_added: bool,
+    /// True if the node is from the `Cluster` document instead of a report.
+    pub(crate) is_declared: bool,
 }
 
 impl SeenNode {

@@ -10,6 +10,7 @@
 use std::borrow::Cow;
 
 use qonnect_schema::FleetSpec;
+use qonnect_schema::api::RateKind;
 use qonnect_schema::documents::application::Objectives;
 use qonnect_schema::documents::fleet::References;
 use qonnect_schema::documents::placement::{Score, Term};
@@ -18,13 +19,17 @@ use super::cluster::{NodeType, PlannedCluster};
 use super::raw::{OBJECTIVES, Objective, Raw};
 use super::requests::PodCount;
 use super::resources::{Amounts, RESOURCES, holds};
+use crate::rates::{Power, RateKinds};
 
 /// Added to the share of performance in the weight of round trips. So components that call each other stay together even if their
 /// application does not weigh performance, as long as everything else is equal.
 const COMMUNICATION_SHARE: f64 = 0.05;
 
-/// The share of what a component adds where it runs that a move has to save, unless `fleet.yaml` sets the price of moves.
-const MOVE_SHARE: f64 = 0.2;
+/// The share of what a component adds where it runs that a move has to save, unless `fleet.yaml` sets the price of moves or their payback.
+pub(crate) const MOVE_SHARE: f64 = 0.2;
+
+/// The name of the term for the part of a move's gain that cannot be relied on.
+pub(crate) const UNCERTAIN_GAIN: &str = "uncertain gain";
 
 /// The work of a standard request, in milliseconds of one vCPU.
 const WORK_MS: f64 = 250.0;
@@ -67,6 +72,18 @@ struct Pod<'a> {
 }
 
 impl Objective {
+    /// Returns the rates that the value rests on. `pays_electricity` is true on machines whose electricity is paid for separately.
+    pub(crate) fn rates(self, pays_electricity: bool) -> RateKinds {
+        use RateKind::{Electricity, GridIntensity, Power, Price, Pue};
+        match self {
+            Self::Energy => RateKinds::of([Power]),
+            Self::Cost if pays_electricity => RateKinds::of([Price, Electricity, Power, Pue]),
+            Self::Cost => RateKinds::of([Price]),
+            Self::Performance => RateKinds::default(),
+            Self::Carbon => RateKinds::of([Power, Pue, GridIntensity]),
+        }
+    }
+
     /// Returns the definition of an objective, from the table of all objectives.
     pub(crate) fn definition(self) -> Definition {
         match self {
@@ -82,8 +99,10 @@ impl Objective {
                 unit: "currency/h",
                 weight: |weights| weights.cost,
                 reference: |references| references.cost,
-                formula: Formula::Sum(|pod, nodes, _| {
+                formula: Formula::Sum(|pod, nodes, cluster| {
+                    let of_electricity = |price: f64| energy(pod, nodes, cluster) * cluster.pue * price;
                     f64::from(nodes.count) * nodes.price * pod.dominant_share
+                        + cluster.electricity.map_or(0.0, of_electricity)
                 }),
             },
             Self::Performance => Definition {
@@ -113,13 +132,13 @@ const EGRESS: [(Objective, &str); 3] = [
     (Objective::Carbon, "network carbon"),
 ];
 
-fn energy(pod: &Pod<'_>, nodes: &NodeType, cluster: &PlannedCluster) -> f64 {
-    let each = match cluster.power_of(nodes) {
-        Some(power) => {
+fn energy(pod: &Pod<'_>, nodes: &NodeType, _: &PlannedCluster) -> f64 {
+    let each = match nodes.power {
+        Power::Model(power) => {
             ((power.max_watts - power.idle_watts) * pod.cpu_share + power.idle_watts * pod.dominant_share)
                 / 1000.0
         }
-        None => pod.requests[0] as f64 / 1000.0 * nodes.energy,
+        Power::PerVcpu(energy) => pod.requests[0] as f64 / 1000.0 * energy,
     };
     f64::from(nodes.count) * each
 }
@@ -191,6 +210,21 @@ pub(crate) fn raw(pods: &[(PodCount, Amounts)], cluster: &PlannedCluster) -> Raw
     sum
 }
 
+/// Returns about how many nodes some pods are charged for.
+pub(crate) fn nodes_charged(pods: &[(PodCount, Amounts)], cluster: &PlannedCluster) -> f64 {
+    let count = |nodes: &NodeType| f64::from(nodes.count.max(1));
+    let all_nodes = cluster.node_types.iter().map(count).sum::<f64>().max(1.0);
+    let of_pods = |(pods, requests): &(PodCount, Amounts)| {
+        let share = |nodes: &NodeType| count(nodes) * Pod::new(requests, &nodes.allocatable).dominant_share;
+        let on_each_node: f64 = cluster.node_types.iter().map(share).sum();
+        match *pods {
+            PodCount::Replicas(pods) => on_each_node / all_nodes * f64::from(pods),
+            PodCount::PerNode => on_each_node,
+        }
+    };
+    pods.iter().map(of_pods).sum()
+}
+
 /// The factors that turn the values of one application into summands of the objective function.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Scales {
@@ -200,6 +234,8 @@ pub(crate) struct Scales {
     communication: f64,
     /// The price of each move, if `fleet.yaml` sets it.
     move_price: Option<f64>,
+    /// Otherwise the price is this share of what the component adds.
+    move_share: f64,
 }
 
 impl Scales {
@@ -219,6 +255,9 @@ impl Scales {
             own,
             communication: communication / reference(Objective::Performance),
             move_price: fleet.moves.price,
+            move_share: fleet.moves.payback.map_or(MOVE_SHARE, |payback| {
+                payback.as_hours() / fleet.moves.horizon.as_hours().max(f64::MIN_POSITIVE)
+            }),
         }
     }
 
@@ -231,8 +270,24 @@ impl Scales {
     ///
     /// `present` returns what the component adds where it runs, with its dependencies. It is not called if `fleet.yaml` sets the price.
     pub(crate) fn moving(&self, present: impl FnOnce() -> i64, spread: f64) -> i64 {
-        let price = self.move_price.unwrap_or_else(|| MOVE_SHARE * present() as f64 / 1e6);
+        let price = self.move_price.unwrap_or_else(|| self.move_share * present() as f64 / 1e6);
         millionths(price + spread / 1e6)
+    }
+
+    /// Returns the share of what a component adds that the disturbance of a move costs; `None` if that has a fixed price.
+    pub(crate) fn move_share(&self) -> Option<f64> {
+        self.move_price.is_none().then_some(self.move_share)
+    }
+
+    /// Returns the millionths that one unit of an objective adds.
+    pub(crate) fn of(&self, objective: Objective) -> f64 {
+        self.own[objective] * 1e6
+    }
+
+    /// Returns the rates that the weighted objectives rest on.
+    pub(crate) fn rates(&self, pays_electricity: bool) -> RateKinds {
+        let weighted = OBJECTIVES.into_iter().filter(|objective| self.own[*objective] > 0.0);
+        weighted.fold(RateKinds::default(), |all, objective| all | objective.rates(pays_electricity))
     }
 
     /// Returns the factors for [`Self::own`] as bits, which can be compared. Applications with equal bits have equal costs.
@@ -249,8 +304,8 @@ impl Scales {
     /// Returns what a component adds on a cluster, with a term for each part of the sum.
     ///
     /// `raw` has the values of the objectives for the component itself, and `exchanged` those for both ends of each dependency. `moving`
-    /// is the price of a move, if the component runs; it counts if `moves` is true.
-    pub(crate) fn score(&self, raw: &Raw, exchanged: &[[Raw; 2]], moving: Option<i64>, moves: bool) -> Score {
+    /// is the price of a move, if the component runs; it counts if it `moves`, which has the uncertain part of its gain.
+    pub(crate) fn score(&self, raw: &Raw, exchanged: &[[Raw; 2]], moving: Option<i64>, moves: Option<i64>) -> Score {
         let term = |name: &'static str, unit: &'static str, scale: f64, raw: &[f64]| Term {
             name: name.into(),
             raw: raw.iter().sum(),
@@ -274,9 +329,13 @@ impl Scales {
             }
         }
         if let Some(moving) = moving {
-            let (raw, value) = if moves { (1.0, moving) } else { (0.0, 0) };
+            let (raw, value) = if moves.is_some() { (1.0, moving) } else { (0.0, 0) };
             let (name, unit) = ("move".into(), "moves".into());
             terms.push(Term { name, raw, unit, value, source: Cow::default() });
+        }
+        if let Some(value) = moves.filter(|uncertain| *uncertain > 0) {
+            let (name, unit) = (UNCERTAIN_GAIN.into(), "moves".into());
+            terms.push(Term { name, raw: 1.0, unit, value, source: Cow::default() });
         }
         // Plans keep a score for each component and for several other clusters.
         terms.shrink_to_fit();

@@ -8,6 +8,7 @@ pub(super) mod call;
 pub(super) mod communication;
 pub(super) mod component;
 pub(super) mod data;
+pub(super) mod doubt;
 pub(super) mod feasible;
 pub(super) mod filter;
 pub(super) mod headroom;
@@ -37,8 +38,8 @@ use crate::placement::fleet::objective::{self, Scales};
 use crate::placement::fleet::raw::Raw;
 use crate::placement::fleet::requests::{PodGroup, proxies, requests};
 use crate::placement::fleet::resources::ExtendedResources;
-use crate::placement::fleet::signals::CurrentSignals;
 use crate::placement::ids::{ApplicationId, ClusterId, ComponentId, Id, IdVec, Ids};
+use crate::rates::{ClusterRates, CurrentSignals};
 use crate::ties::{self, Caution, Ties};
 use bond::Topology;
 use component::PlannedComponent;
@@ -47,6 +48,8 @@ use feasible::FeasibleClusters;
 #[derive(Debug, Clone)]
 pub(crate) struct Problem {
     pub(crate) fleet: FleetSpec,
+    /// The time of the plan, in milliseconds since 1970.
+    pub(crate) now: i64,
     pub(crate) clusters: IdVec<ClusterId, PlannedCluster>,
     pub(crate) latencies: Latencies,
     /// All applications. Those that were removed stay until another one with as many components takes their place.
@@ -121,11 +124,13 @@ impl Problem {
             let state = state(cluster.name());
             let known = (&extended, &rules);
             let closed = is_closed(fleet.connectivity, &revision.clusters, &snapshot.clusters, cluster);
-            PlannedCluster::new(cluster, &signals, &fleet.defaults, state, &maintenance, known, closed)
+            let rates = ClusterRates::new(fleet, &signals, snapshot, cluster);
+            PlannedCluster::new(cluster, &rates, state, &maintenance, known, closed)
         };
         let clusters: IdVec<ClusterId, PlannedCluster> = documents.iter().map(info).collect();
         let mut problem = Self {
             fleet: fleet.clone(),
+            now: snapshot.now.as_millisecond(),
             latencies: Latencies::new(&documents, snapshot, &signals, &fleet.defaults),
             feasible: FeasibleClusters::new(&clusters),
             ready: clusters.iter().map(|cluster| ready(state(&cluster.name))).collect(),
@@ -270,6 +275,7 @@ impl Problem {
         for id in self.applications[self.names[name]].components.clone() {
             self.update_home(id);
         }
+        self.update_limits(self.names[name]);
     }
 
     /// Removes an application.
@@ -293,10 +299,10 @@ impl Problem {
         let document = &revision.clusters[&self.clusters[id].name];
         let state = snapshot.clusters.get(document.name());
         let maintenance = CurrentMaintenance::at(snapshot.now, &self.fleet);
-        let defaults = &self.fleet.defaults;
+        let rates = ClusterRates::new(&revision.fleet, &signals, snapshot, document);
         let known = (&self.extended, &self.rules);
         let closed = is_closed(self.fleet.connectivity, &revision.clusters, &snapshot.clusters, document);
-        let info = PlannedCluster::new(document, &signals, defaults, state, &maintenance, known, closed);
+        let info = PlannedCluster::new(document, &rates, state, &maintenance, known, closed);
         self.feasible.update(id, &info);
         self.topologies.iter_mut().for_each(|topology| topology.update(id, document));
         self.clusters[id] = info;
@@ -335,7 +341,8 @@ impl Problem {
             let copied = scales.own(&self.clusters[home].egress.times(gigabytes));
             own as f64 * moves.overlap.as_hours() + copied as f64
         });
-        let present = || own.saturating_add(home.map_or(0, |home| self.communication_at_home(id, home)));
+        let rest = |home| self.communication_at_home(id, home).saturating_add(self.expected_rise(id, home));
+        let present = || own.saturating_add(home.map_or(0, rest)).max(0);
         scales.moving(present, once / moves.horizon.as_hours().max(f64::MIN_POSITIVE))
     }
 

@@ -76,7 +76,10 @@ impl State<'_> {
                 let may_fit = || !room || self.may_take(component, cluster);
                 let barred = || problem.is_barred(component, cluster) || field.bars(problem, cluster);
                 if may_fit() && known.binary_search(&cluster).is_err() && !barred() {
-                    below = tell(score + moving, cluster) - moving;
+                    let score = score + problem.uncertain_gain(component, cluster);
+                    if score < below {
+                        below = tell(score + moving, cluster) - moving;
+                    }
                 }
             }
             seems_worth(below)

@@ -176,7 +176,8 @@ impl<'p> State<'p> {
         if info.pinned || self.problem.is_barred(component, cluster) {
             return None;
         }
-        Some(self.problem.feasible.of(info.feasible).cost(cluster)? + self.moving(component))
+        let cost = self.problem.feasible.of(info.feasible).cost(cluster)?;
+        Some(cost + self.moving(component) + self.problem.uncertain_gain(component, cluster))
     }
 
     /// Returns the price of moving a component away from the cluster that it runs on.
