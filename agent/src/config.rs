@@ -407,7 +407,10 @@ mod tests {
             read(&format!("{start}measure: {{price: {{url: 'http://prometheus:9090'{more}}}}}\n"))
         };
         let price = with("").unwrap().measure.price.unwrap();
-        assert_eq!((price.query.as_str(), price.currency.as_str()), ("max by (node) (node_total_hourly_cost)", "USD"));
+        assert_eq!(
+            (price.query.as_str(), price.currency.as_str()),
+            ("max by (node) (node_total_hourly_cost)", "USD")
+        );
         assert!(with(", authority: ca.pem").unwrap().measure.price.unwrap().authority.unwrap().is_absolute());
         assert!(with(", currency: euro").unwrap_err().to_string().contains("measure.price.currency: `euro`"));
         assert!(with(", tokenFile: t").unwrap_err().to_string().contains("https only"));

@@ -93,7 +93,7 @@ impl Identity {
     /// Replaces the certificate whenever that is due, and follows the leads to new authorities.
     pub(crate) async fn renew(mut self) {
         let mut backoff = Backoff::new(Duration::from_secs(1), LOOK);
-        let mut too_soon = Backoff::new(Duration::from_secs(2), FOLLOW);
+        let mut too_soon = pauses_when_ahead();
         let mut followed: Option<Instant> = None;
         loop {
             if followed.is_none_or(|at| at.elapsed() >= FOLLOW) {
@@ -273,6 +273,11 @@ impl Identity {
     }
 }
 
+/// Returns the pauses between renewals while the clock is so far ahead that each new certificate is due at once.
+fn pauses_when_ahead() -> Backoff {
+    Backoff::new(Duration::from_secs(2), FOLLOW)
+}
+
 /// Replaces a file that only the user of this process can read.
 fn write_private(path: &Path, text: &str) -> io::Result<()> {
     let draft = path.with_extension("new");
@@ -284,4 +289,17 @@ fn write_private(path: &Path, text: &str) -> io::Result<()> {
 
 fn described(failure: crate::cluster::ObjectFailure) -> anyhow::Error {
     anyhow::anyhow!("{}", failure.message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_agent_whose_clock_is_far_ahead_renews_at_most_sixty_times_a_day_and_every_hour() {
+        let mut backoff = pauses_when_ahead();
+        let pauses: Vec<Duration> = (0..60).map(|_| backoff.failed()).collect();
+        assert!(pauses.iter().sum::<Duration>() >= Duration::from_secs(24 * 60 * 60), "{pauses:?}");
+        assert!(pauses.iter().all(|pause| (1..=60 * 60).contains(&pause.as_secs())), "{pauses:?}");
+    }
 }

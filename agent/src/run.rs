@@ -111,7 +111,12 @@ async fn act(
     let mut agent = Agent {
         fetcher: Fetcher::new(&config, repository.clone(), uplink.clone(), shared.clone(), accepted),
         syncer: Syncer::new(cluster.clone(), shared.clone(), repository, uplink.clone(), permit, store),
-        reporter: Reporter::new(uplink.clone(), shared.clone(), config.cluster, config.measure.price.is_some()),
+        reporter: Reporter::new(
+            uplink.clone(),
+            shared.clone(),
+            config.cluster,
+            config.measure.price.is_some(),
+        ),
         shared,
         probes,
         not_stored,

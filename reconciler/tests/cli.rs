@@ -35,7 +35,8 @@ fn the_rates_of_a_checkout_are_listed_without_a_lead() {
     let header = "apiVersion: qonnect.io/v1alpha1";
     let node = "{name: node, cpu: 4, memory: 8Gi, price: 0.2}";
     let fleet = format!("{header}\nkind: Fleet\nmetadata: {{name: fleet}}\nspec: {{currency: EUR}}\n");
-    let home = format!("{header}\nkind: Cluster\nmetadata: {{name: home}}\nspec: {{tier: edge, nodes: [{node}]}}\n");
+    let home =
+        format!("{header}\nkind: Cluster\nmetadata: {{name: home}}\nspec: {{tier: edge, nodes: [{node}]}}\n");
     std::fs::create_dir(folder.path().join("clusters")).unwrap();
     std::fs::write(folder.path().join("fleet.yaml"), fleet).unwrap();
     std::fs::write(folder.path().join("clusters/home.yaml"), home).unwrap();

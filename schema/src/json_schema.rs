@@ -106,7 +106,12 @@ fn simplify(schema: &mut Value) {
             drop_null(map);
             flatten_enumeration(map);
             join_lines(map);
-            map.values_mut().for_each(simplify);
+            // An item of a list cannot be left out, so a gap in a series is null.
+            let has_gaps =
+                |key: &str, value: &Value| key == "items" && value["type"] == json!(["number", "null"]);
+            map.iter_mut()
+                .filter(|(key, value)| !has_gaps(key, value))
+                .for_each(|(_, value)| simplify(value));
         }
         Value::Array(items) => items.iter_mut().for_each(simplify),
         _ => {}
@@ -187,6 +192,8 @@ mod tests {
         for kind in Kind::ALL {
             // Only paragraphs are separated by line breaks.
             let text = kind.schema().to_string().replace("\\n\\n", " ");
+            // Only the values of a series may be null.
+            let text = text.replace(r#"["number","null"]"#, "");
             for word in ["anyOf", "oneOf", "\"null\"", "\\n"] {
                 assert!(!text.contains(word), "{kind}: {word}");
             }

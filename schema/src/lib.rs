@@ -19,6 +19,7 @@ pub mod kinds;
 pub mod kubernetes;
 pub mod layout;
 pub mod manifest;
+pub mod money;
 pub mod names;
 pub mod pointer;
 pub mod revision;

@@ -9,12 +9,13 @@ use qonnect_tests::folder::repository;
 /// The files of a spec branch by path.
 pub(crate) type Files = BTreeMap<String, String>;
 
-/// Returns a fleet with this many clusters in the nine profiles of the example, and this many copies of Bookinfo.
+/// Returns a fleet with this many clusters in the nine profiles of the testbed, and this many copies of Bookinfo.
 pub(crate) fn grown(clusters: usize, bookinfos: usize) -> Files {
     let example = read(&repository().join("example-repo"));
+    let testbed = read(&repository().join("example-repo/testbed"));
     let mut files = Files::new();
-    files.insert("fleet.yaml".into(), example["fleet.yaml"].clone());
-    let profiles: Vec<_> = example.iter().filter(|(path, _)| path.starts_with("clusters/")).collect();
+    files.insert("fleet.yaml".into(), testbed["fleet.yaml"].clone());
+    let profiles: Vec<_> = testbed.iter().filter(|(path, _)| path.starts_with("clusters/")).collect();
     for number in 0..clusters {
         let (path, text) = profiles[number % profiles.len()];
         let name = path.trim_start_matches("clusters/").trim_end_matches(".yaml");

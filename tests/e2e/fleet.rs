@@ -98,7 +98,7 @@ impl Fleet {
 
     /// Does the same as [`Self::world`] in a prepared world.
     pub(crate) async fn start_world(&self, mut world: World) -> World {
-        world.checkout.copy("example-repo");
+        world.checkout.copy_testbed();
         let clusters = std::fs::read_dir(world.checkout.folder().join("clusters")).unwrap();
         for file in clusters.map(|entry| entry.unwrap().file_name().into_string().unwrap()) {
             if !CLUSTERS.iter().any(|cluster| file == format!("{cluster}.yaml")) {
@@ -201,7 +201,7 @@ async fn unready(client: &kube::Client) -> Result<Vec<String>, String> {
 
 /// Returns the application document of the example.
 fn document(cluster: &str) -> Cluster {
-    let file = repository().join(format!("example-repo/clusters/{cluster}.yaml"));
+    let file = repository().join(format!("example-repo/testbed/clusters/{cluster}.yaml"));
     yaml::from_str(&std::fs::read_to_string(file).unwrap()).unwrap()
 }
 

@@ -9,7 +9,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 cache=${QONNECT_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/qonnect}/fuzz
 seconds=${QONNECT_FUZZ_SECONDS:-60}
 target=$(rustc --version --verbose | sed -n 's/^host: //p')
-[ $# -gt 0 ] || set -- documents releases reports packets frames
+[ $# -gt 0 ] || set -- documents releases reports packets frames feeds
 
 # The counters by which libFuzzer sees which code an input reaches.
 counters='-Cpasses=sancov-module -Cllvm-args=-sanitizer-coverage-level=4

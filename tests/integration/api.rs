@@ -20,6 +20,7 @@ use reqwest::Method;
 
 mod certificates;
 mod description;
+mod rates;
 mod refusals;
 mod reports;
 mod updates;

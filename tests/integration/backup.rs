@@ -112,7 +112,7 @@ async fn new_leads_go_on_from_a_backup_after_all_disks_were_lost() {
     let mut leads = Leads::new("restored", 3);
     leads.config["backups"] =
         json!({"folder": leads.folder().join("backups/${name}"), "every": "1s", "keep": 2});
-    leads.checkout.copy("example-repo");
+    leads.checkout.copy_testbed();
     // The clusters of this test send no heartbeats.
     let fleet = leads.checkout.read("fleet.yaml");
     let fleet: Vec<_> = fleet.lines().filter(|line| !line.trim_start().starts_with("lease:")).collect();

@@ -75,12 +75,19 @@ async fn answer(State(provider): State<Shared>, uri: Uri, headers: HeaderMap) ->
     let grams = if zone == "DE" { provider.germany } else { 300 };
     let hour = Timestamp::now().as_second() / 3600 * 3600;
     let at = |second: i64| Timestamp::from_second(second).unwrap();
-    let row = |hours: i64| json!({"zone": zone, "carbonIntensity": grams, "datetime": at(hour + hours * 3600)});
+    let row =
+        |hours: i64| json!({"zone": zone, "carbonIntensity": grams, "datetime": at(hour + hours * 3600)});
     let body = match uri.path() {
         "/v3/carbon-intensity/latest" => row(0),
-        "/v3/carbon-intensity/history" => json!({"zone": zone, "history": (-23..=0).map(row).collect::<Vec<_>>()}),
-        "/v3/carbon-intensity/forecast" => json!({"zone": zone, "forecast": (0..48).map(row).collect::<Vec<_>>()}),
-        "/co2eq" => json!({"unix_seconds": [hour - 3600, hour], "co2eq": [grams, null], "co2eq_forecast": [null, grams]}),
+        "/v3/carbon-intensity/history" => {
+            json!({"zone": zone, "history": (-23..=0).map(row).collect::<Vec<_>>()})
+        }
+        "/v3/carbon-intensity/forecast" => {
+            json!({"zone": zone, "forecast": (0..48).map(row).collect::<Vec<_>>()})
+        }
+        "/co2eq" => {
+            json!({"unix_seconds": [hour - 3600, hour], "co2eq": [grams, null], "co2eq_forecast": [null, grams]})
+        }
         _ => {
             let from = at(hour).strftime("%Y-%m-%dT%H:%MZ").to_string();
             json!({"data": [{"from": from, "intensity": {"forecast": grams, "actual": null}}]})
@@ -102,7 +109,8 @@ fn fleet(name: &str, count: usize) -> Leads {
 }
 
 fn document(kind: &str, name: &str, spec: Value) -> String {
-    json!({"apiVersion": "qonnect.io/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec}).to_string()
+    json!({"apiVersion": "qonnect.io/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec})
+        .to_string()
 }
 
 fn add_cluster(leads: &Leads, country: &str) {
@@ -118,7 +126,8 @@ fn add_cluster(leads: &Leads, country: &str) {
 async fn has_intensity(leads: &Leads, lead: &str, zone: &str) {
     wait_for(&format!("the intensity of {zone}"), PATIENCE, async || {
         let snapshot = leads.client(&[lead]).snapshot().await.map_err(|error| error.to_string())?;
-        let is_there = snapshot.spec.feeds.get(&Varying::GridIntensity).is_some_and(|all| all.contains_key(zone));
+        let is_there =
+            snapshot.spec.feeds.get(&Varying::GridIntensity).is_some_and(|all| all.contains_key(zone));
         if is_there { Ok(()) } else { Err(leads.tails()) }
     })
     .await;
@@ -137,7 +146,8 @@ async fn is_placed_on(leads: &Leads, name: &str) {
 
 async fn events(leads: &Leads, reason: &str) -> Vec<Event> {
     wait_for(reason, PATIENCE, async || {
-        let mut events = leads.client_of_all().list::<Event>().await.map_err(|error| error.to_string())?.items;
+        let mut events =
+            leads.client_of_all().list::<Event>().await.map_err(|error| error.to_string())?.items;
         events.retain(|event| event.reason == reason);
         if events.is_empty() { Err(leads.tails()) } else { Ok(events) }
     })
@@ -150,7 +160,8 @@ async fn a_failing_feed_moves_nothing_and_a_new_value_moves_a_component() {
     let mut leads = fleet("feed-moves", 1);
     let token = leads.folder().join("token");
     std::fs::write(&token, format!("{TOKEN}\n")).unwrap();
-    leads.config["feeds"] = json!([{"provider": "electricityMaps", "url": url, "tokenFile": token, "every": "1s"}]);
+    leads.config["feeds"] =
+        json!([{"provider": "electricityMaps", "url": url, "tokenFile": token, "every": "1s"}]);
     leads.start_all().await;
     has_intensity(&leads, "lead-1", "DE").await;
     leads.checkout.write("apps/shop/application.yaml", APPLICATION);
@@ -162,8 +173,12 @@ async fn a_failing_feed_moves_nothing_and_a_new_value_moves_a_component() {
     for fault in [Fault::Html, Fault::Huge, Fault::Redirect, Fault::EchoesToken] {
         provider.lock().unwrap().fault = fault;
         let before = count();
-        wait_for("another round", PATIENCE, async || if count() > before + 6 { Ok(()) } else { Err(leads.tails()) })
-            .await;
+        wait_for(
+            "another round",
+            PATIENCE,
+            async || if count() > before + 6 { Ok(()) } else { Err(leads.tails()) },
+        )
+        .await;
     }
     let stale = events(&leads, "FeedStale").await;
     assert_eq!((stale.len(), stale[0].regarding.as_str()), (1, "feed/electricityMaps"));
@@ -186,7 +201,8 @@ async fn a_failing_feed_moves_nothing_and_a_new_value_moves_a_component() {
 async fn only_the_leader_fetches_and_a_new_one_keeps_the_schedule() {
     let (provider, url) = serve().await;
     let mut leads = fleet("feed-election", 3);
-    leads.config["feeds"] = json!([{"provider": "energyCharts", "url": url}, {"provider": "greatBritain", "url": url}]);
+    leads.config["feeds"] =
+        json!([{"provider": "energyCharts", "url": url}, {"provider": "greatBritain", "url": url}]);
     leads.start_all().await;
     for lead in leads.names() {
         has_intensity(&leads, &lead, "FR").await;

@@ -182,7 +182,7 @@ async fn a_cluster_that_reports_to_a_follower_keeps_its_lease() {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_lead_serves_the_published_releases() {
     let mut leads = Leads::new("relaying", 3);
-    leads.checkout.copy("example-repo");
+    leads.checkout.copy_testbed();
     leads.checkout.push("Bookinfo");
     leads.start_all().await;
     let published = wait_for("a release", PATIENCE, async || {

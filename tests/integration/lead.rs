@@ -112,7 +112,7 @@ async fn a_push_is_validated_and_its_placement_is_committed() {
     let mut scene = Scene::new().await;
     scene.heard("SpecBranchMissing").await;
     assert!(scene.client.ready().await, "a Service would hide the event");
-    scene.checkout.copy("example-repo");
+    scene.checkout.copy_testbed();
     let commit = scene.checkout.push("Bookinfo");
     scene.heard("SpecBranchFound").await;
     let record = scene.published(&commit).await;
@@ -150,7 +150,7 @@ async fn a_clock_that_was_ahead_leaves_no_date_in_later_commits() {
     (scene.lead, scene.client) = (Some(lead), client);
     scene.tell();
     scene.heard("ClockSetBack").await;
-    scene.checkout.copy("example-repo");
+    scene.checkout.copy_testbed();
     scene.published(&scene.checkout.push("Bookinfo")).await;
     scene.checkout.files(DEPLOY);
     let date = scene.checkout.git(&["log", "-1", "--format=%ct", &format!("origin/{DEPLOY}")]);
@@ -161,7 +161,7 @@ async fn a_clock_that_was_ahead_leaves_no_date_in_later_commits() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_invalid_application_stays_on_hold_after_a_restart() {
     let mut scene = Scene::new().await;
-    scene.checkout.copy("example-repo");
+    scene.checkout.copy_testbed();
     let good = scene.checkout.push("Bookinfo");
     scene.published(&good).await;
     let (before, files) = (scene.placements().await, scene.checkout.files(DEPLOY));
@@ -186,7 +186,7 @@ async fn an_invalid_application_stays_on_hold_after_a_restart() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_readme_causes_no_commit_and_a_mass_removal_needs_a_trailer() {
     let mut scene = Scene::new().await;
-    scene.checkout.copy("example-repo");
+    scene.checkout.copy_testbed();
     let first = scene.checkout.push("Bookinfo");
     scene.published(&first).await;
     let log = scene.log();
@@ -218,7 +218,7 @@ async fn files_without_a_meaning_never_reach_the_lead() {
     scene.checkout.push("An old film");
     scene.checkout.remove("media/old");
     scene.checkout.write("media/film", noise());
-    scene.checkout.copy("example-repo");
+    scene.checkout.copy_testbed();
     let first = scene.checkout.push("Bookinfo");
     scene.published(&first).await;
     scene.checkout.write("media/film", noise());
@@ -244,12 +244,12 @@ fn push_back(checkout: &Checkout, commit: &str) {
 async fn the_consent_to_removals_counts_for_one_push_only() {
     const CONSENT: &str = "Clean up\n\nQonnect-Allow-Removals: 9";
     let mut scene = Scene::new().await;
-    scene.checkout.copy("example-repo");
+    scene.checkout.copy_testbed();
     scene.checkout.remove("apps/bookinfo");
     std::fs::remove_dir_all(scene.checkout.folder().join("apps")).ok();
     let empty = scene.checkout.push(CONSENT);
     scene.judged(&empty).await;
-    scene.checkout.copy("example-repo");
+    scene.checkout.copy_testbed();
     let full = scene.checkout.push("Bookinfo");
     scene.published(&full).await;
     let before = scene.placements().await;
@@ -281,7 +281,7 @@ async fn the_consent_to_removals_counts_for_one_push_only() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_restarted_lead_reverts_foreign_commits_on_the_deploy_branch() {
     let mut scene = Scene::new().await;
-    scene.checkout.copy("example-repo");
+    scene.checkout.copy_testbed();
     let commit = scene.checkout.push("Bookinfo");
     scene.published(&commit).await;
     let files = scene.checkout.files(DEPLOY);

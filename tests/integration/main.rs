@@ -8,6 +8,7 @@ mod backup;
 mod consensus;
 mod demo;
 mod failover;
+mod feeds;
 mod git;
 mod group;
 mod hanging;

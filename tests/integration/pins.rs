@@ -11,7 +11,7 @@ const BOOKINFO: &str = "apps/bookinfo/application.yaml";
 #[tokio::test(flavor = "multi_thread")]
 async fn a_move_says_that_its_pin_ends_failover_and_unpin_takes_it_back() {
     let mut world = World::new("pins");
-    world.checkout.copy("example-repo");
+    world.checkout.copy_testbed();
     world.checkout.edit(BOOKINFO, "spec:\n", "spec:\n  pin:\n    details: fog-cost # stays\n");
     world.checkout.push("The fleet");
     world.start_lead().await;

@@ -33,7 +33,7 @@ async fn agree(world: &World, epoch: &str) {
 #[tokio::test]
 async fn a_lead_without_its_data_waits_for_a_recovery_by_a_person() {
     let mut world = World::new("recovery");
-    world.checkout.copy("example-repo");
+    world.checkout.copy_testbed();
     world.checkout.push("the fleet");
     world.start_lead().await;
     let before = wait_for("placements", PATIENCE, async || {

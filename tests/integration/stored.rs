@@ -92,7 +92,7 @@ async fn what_version_2_offered_is_still_there() {
 
 async fn offers_remain(commit: &str) {
     let mut world = World::new("offered");
-    world.checkout.copy("example-repo");
+    world.checkout.copy_testbed();
     world.checkout.push("the fleet");
     world.start_lead().await;
     let mut now = offered::by(&world.programs, &world.get("/openapi.json").await);

@@ -11,7 +11,7 @@ use qonnect_tests::world::DEPLOY;
 const ENDPOINT: &str = "OTEL_EXPORTER_OTLP_ENDPOINT";
 
 fn push_an_application(leads: &Leads) -> String {
-    leads.checkout.copy("example-repo");
+    leads.checkout.copy_testbed();
     leads.checkout.push("An application")
 }
 

@@ -42,7 +42,7 @@ expect() {
     'qonnect explain hello/web') patterns=("^hello/web → $cluster") ;;
     'qonnect address '*) patterns=('^http://10\.77\.0\.[0-9]+:[0-9]+') ;;
     'qonnect validate') patterns=('^(ok|warning|error): .*[0-9]+ files$') ;;
-    'qonnect plan') patterns=(' (hello|shop)/web ' '^PER HOUR ') ;;
+    'qonnect plan') patterns=(' (hello|shop)/web ' '^ESTIMATE ') ;;
     'qonnect drain '*) patterns=("^Drain $cluster: commit [0-9a-f]+, pushed") ;;
     'qonnect uncordon '*) patterns=("^Uncordon $cluster: commit [0-9a-f]+, pushed") ;;
     'qonnect upgrade '*' --trust lamps') patterns=('^the new agent is Ready' '^it trusts the applications \["lamps"\]') ;;

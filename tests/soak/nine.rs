@@ -25,7 +25,7 @@ type Places = BTreeMap<String, BTreeMap<String, bool>>;
 impl Nine {
     async fn start() -> Self {
         let mut world = World::new("nine");
-        world.checkout.copy("example-repo");
+        world.checkout.copy_testbed();
         world.checkout.edit("fleet.yaml", "spec:\n", &format!("spec:\n  {SHORT_LEASE}\n"));
         world.checkout.push("the fleet");
         world.start_lead().await;

@@ -37,7 +37,7 @@ impl Group {
     async fn start(name: &str, commit: &str) -> Self {
         let version = &Programs::of_commit(commit);
         let mut leads = Leads::new(name, 3);
-        leads.checkout.copy("example-repo");
+        leads.checkout.copy_testbed();
         // Version 1 does not choose node ports.
         if commit == VERSION_1 {
             leads.checkout.fix_node_ports(300);

@@ -62,7 +62,7 @@ impl Bookinfo {
         let program = Image::program(&images, program);
         let clusters = futures::future::join_all(CLUSTERS.map(RealCluster::up)).await;
 
-        world.checkout.copy("example-repo");
+        world.checkout.copy_testbed();
         world.checkout.remove("clusters");
         std::fs::remove_dir_all(world.checkout.folder().join("clusters")).expect("the example has clusters");
         let head = "apiVersion: qonnect.io/v1alpha1\nkind: ";

@@ -107,6 +107,15 @@ impl Checkout {
         }
     }
 
+    /// Copies the example repository, and switches it to the testbed of the paper, whose rates do not depend on the catalog.
+    pub fn copy_testbed(&self) {
+        self.copy("example-repo");
+        for folder in ["clusters", "testbed"] {
+            std::fs::remove_dir_all(self.folder.join(folder)).expect("the folder was just copied");
+        }
+        self.copy("example-repo/testbed");
+    }
+
     /// Copies a folder of this repository into the root of the checkout, links as links.
     pub fn copy(&self, folder: &str) {
         let from = repository().join(folder).join(".");

@@ -58,7 +58,7 @@ impl Leads {
         std::fs::create_dir(&repositories).expect("the folder of the test is writable");
         let host = GitHost::start(&repositories);
         let checkout = Checkout::new(host.url());
-        checkout.copy("example-repo");
+        checkout.copy_testbed();
         checkout.remove("apps");
         std::fs::remove_dir_all(checkout.folder().join("apps")).ok();
         checkout.push("A fleet");

@@ -36,7 +36,7 @@ impl Simulated {
 
     /// Does the same in an existing [`World`].
     pub async fn start_in(mut world: World, name: &str, edit: impl FnOnce(&Checkout)) -> Self {
-        world.checkout.copy("example-repo");
+        world.checkout.copy_testbed();
         world.checkout.edit("fleet.yaml", "spec:\n", &format!("spec:\n  {SHORT_LEASE}\n"));
         edit(&world.checkout);
         let clusters = clusters(&world.checkout);

@@ -64,7 +64,7 @@ impl Talk {
 #[tokio::test]
 async fn the_page_works_with_fleets_that_a_real_one_hardly_shows() {
     let mut world = World::new("console-types");
-    world.checkout.copy("example-repo");
+    world.checkout.copy_testbed();
     world.checkout.push("the fleet");
     world.start_lead().await;
     let openapi = folder::fresh("console-types").join("openapi.json");

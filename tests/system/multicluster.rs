@@ -61,7 +61,7 @@ async fn applied(api: &Api<DynamicObject>, object: &Value, status: bool) -> Valu
 #[tokio::test(flavor = "multi_thread")]
 async fn exports_match_the_published_schemas_and_clusters_can_be_imported_again() {
     let mut world = World::new("multicluster");
-    world.checkout.copy("example-repo");
+    world.checkout.copy_testbed();
     let commit = world.checkout.push("the fleet");
     world.start_lead().await;
     wait_for("placements", PATIENCE, async || {

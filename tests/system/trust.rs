@@ -146,7 +146,7 @@ async fn the_spec_branch_goes_back_only_with_a_signed_word() {
     let (keys, trust) = Keys::new();
     let mut world = World::signed("goes-back", trust);
     sign_as(&world, Some(&keys.path("ann")));
-    world.checkout.copy("example-repo");
+    world.checkout.copy_testbed();
     let old = world.checkout.push("An old version");
     world.start_lead().await;
     verdict(&world, &old, Verdict::Accepted).await;
@@ -168,7 +168,7 @@ async fn suspended(name: &str) -> (Keys, World) {
     let (keys, trust) = Keys::new();
     let mut world = World::signed(name, trust);
     sign_as(&world, Some(&keys.path("ann")));
-    world.checkout.copy("example-repo");
+    world.checkout.copy_testbed();
     world.checkout.push("The fleet");
     world.start_lead().await;
     wait_for("a published revision", PATIENCE, async || {

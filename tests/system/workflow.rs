@@ -15,7 +15,7 @@ const APPLICATION: &str = "apps/bookinfo/application.yaml";
 fn on_a_branch() -> Checkout {
     programs::qonnect();
     let checkout = Checkout::new("nowhere");
-    checkout.copy("example-repo");
+    checkout.copy_testbed();
     commit(&checkout, "the fleet");
     checkout.git(&["switch", "--quiet", "--create", "change"]);
     checkout

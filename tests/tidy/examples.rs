@@ -58,7 +58,8 @@ fn kind_creates_the_clusters_of_the_testbed_with_the_same_rates() {
     let settings = read("kind-clusters/settings.sh");
     for name in example {
         assert!(settings.contains(&name), "settings.sh does not know {name}");
-        let cluster: Cluster = yaml::from_str(&read(&format!("example-repo/testbed/clusters/{name}.yaml"))).unwrap();
+        let cluster: Cluster =
+            yaml::from_str(&read(&format!("example-repo/testbed/clusters/{name}.yaml"))).unwrap();
         let kind = read(&format!("kind-clusters/clusters/{name}.yaml"));
         let rates = cluster.spec.defaults;
         for (label, rate) in [

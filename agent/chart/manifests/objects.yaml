@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/instance: qonnect-agent
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
 spec:
   podSelector:
@@ -27,7 +27,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: agent
   namespace: qonnect-system
 ---
@@ -38,7 +38,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-release
   namespace: qonnect-system
 type: Opaque
@@ -51,7 +51,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/instance: qonnect-agent
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
 data:
   agent.yaml: |
@@ -74,7 +74,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-agent
 rules:
 - apiGroups:
@@ -271,7 +271,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-application
 rules:
 - apiGroups:
@@ -437,7 +437,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-agent
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -455,7 +455,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-agent
   namespace: qonnect-system
 rules:
@@ -504,7 +504,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-agent
   namespace: qonnect-system
 roleRef:
@@ -524,7 +524,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/instance: qonnect-agent
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
 spec:
   replicas: 2
@@ -616,7 +616,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-agent
 spec:
   failurePolicy: Fail
@@ -731,7 +731,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-agent
 spec:
   policyName: qonnect-agent

@@ -139,7 +139,11 @@ pub fn taints(object: &Value) -> Vec<Taint> {
 fn labels(labels: &Value) -> (BTreeMap<String, String>, bool) {
     let rank = |name: &str| match () {
         // These select the rates in the catalog, so no number of other labels may displace them.
-        () if [INSTANCE_TYPE, PROVIDER_REGION].contains(&name) || SPOT.iter().any(|(key, _)| *key == name) => 0,
+        () if [INSTANCE_TYPE, PROVIDER_REGION].contains(&name)
+            || SPOT.iter().any(|(key, _)| *key == name) =>
+        {
+            0
+        }
         () if FIRST_LABELS.iter().any(|first| name.starts_with(first)) => 1,
         () if name.starts_with(LAST_LABELS) => 3,
         () => 2,
@@ -310,7 +314,8 @@ mod tests {
     fn type_region_and_spot_are_reported_however_many_labels_a_node_has() {
         for others in ["karpenter.k8s.aws/instance-gpu", "kubernetes.io/role"] {
             for (spot, value) in SPOT {
-                let mut labels = json!({INSTANCE_TYPE: "g5.xlarge", PROVIDER_REGION: "eu-central-1", spot: value});
+                let mut labels =
+                    json!({INSTANCE_TYPE: "g5.xlarge", PROVIDER_REGION: "eu-central-1", spot: value});
                 (0..57).for_each(|n| labels[format!("{others}-{n}")] = "x".into());
                 let node = node(&json!({"metadata": {"labels": labels}}));
                 assert_eq!(node.labels.len(), 32);

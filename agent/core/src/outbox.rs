@@ -259,7 +259,8 @@ mod tests {
         let mut outbox = Outbox::default();
         let mut tells = |price: u64, term: u64| {
             let mut report = Report::default();
-            let prices = MeasuredPrices { nodes: [("a".to_owned(), price)].into(), ..MeasuredPrices::default() };
+            let prices =
+                MeasuredPrices { nodes: [("a".to_owned(), price)].into(), ..MeasuredPrices::default() };
             report.details.prices = Some(Arc::new(prices));
             outbox.put(report);
             outbox.learn_epoch(Epoch { term, ..Epoch::default() });

@@ -35,7 +35,9 @@ impl Reading {
         let mut prices: BTreeMap<String, u64> =
             usable.map(|(name, price)| (name.clone(), (price * MILLION).round() as u64)).collect();
         let Some(first) = prices.keys().next().cloned() else {
-            return Err("the query gives no price above 0; check that Prometheus collects from OpenCost".into());
+            return Err(
+                "the query gives no price above 0; check that Prometheus collects from OpenCost".into()
+            );
         };
         prices.retain(|name, _| nodes.contains(name.as_str()));
         if prices.is_empty() {

@@ -72,9 +72,10 @@ pub async fn check(config: &Config) -> bool {
 async fn prices(price: &Price) -> Result<String, String> {
     let reading = reading(price, ask(&price.to_query()).await?);
     let prices = reading.prices(&reading.values.keys().map(String::as_str).collect())?;
-    let example = prices.keys().next().map(|node| {
-        format!(", such as {node} with {} {} an hour", reading.values[node], price.currency)
-    });
+    let example = prices
+        .keys()
+        .next()
+        .map(|node| format!(", such as {node} with {} {} an hour", reading.values[node], price.currency));
     Ok(format!("{} nodes have a price{}", prices.len(), example.unwrap_or_default()))
 }
 

@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect
     app.kubernetes.io/instance: qonnect
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
 spec:
   podSelector:
@@ -35,7 +35,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect
     app.kubernetes.io/instance: qonnect
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
 spec:
   maxUnavailable: 1
@@ -53,7 +53,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect
     app.kubernetes.io/instance: qonnect
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
 automountServiceAccountToken: false
 ---
@@ -65,7 +65,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect
     app.kubernetes.io/instance: qonnect
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
 data:
   lead.yaml: |
@@ -125,7 +125,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect
     app.kubernetes.io/instance: qonnect
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
 spec:
   type: ClusterIP
@@ -147,7 +147,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect
     app.kubernetes.io/instance: qonnect
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
     app.kubernetes.io/component: leads
 spec:
@@ -169,7 +169,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect
     app.kubernetes.io/instance: qonnect
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
 spec:
   serviceName: qonnect-leads

@@ -14,6 +14,7 @@ pub mod audit;
 mod connectivity;
 mod copies;
 pub mod decision;
+pub mod feeds;
 pub mod finished;
 pub mod forge;
 pub mod hold;

@@ -14,12 +14,12 @@ use qonnect_schema::documents::cluster::{
 };
 use qonnect_schema::documents::external::ExternalAddress;
 use qonnect_schema::documents::measured::{Measured, Usage};
+use qonnect_schema::documents::own_machines::{Electricity, NodePower};
 use qonnect_schema::documents::release::Mark;
+use qonnect_schema::documents::series::{Series, Varying};
 use qonnect_schema::documents::signals::{
     Egress, FamilyPower, GridIntensity, PowerModel, Price, Pue, RoundTrip,
 };
-use qonnect_schema::documents::own_machines::{Electricity, NodePower};
-use qonnect_schema::documents::series::{Series, Varying};
 use qonnect_schema::documents::signals::{ElectricityPrice, SignalSeries};
 use qonnect_schema::documents::snapshot::{
     AppliedRelease, ClusterState, ClusterStatus, ComponentStatus, Health, Node, Resources,

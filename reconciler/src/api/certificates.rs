@@ -37,11 +37,12 @@ pub(super) async fn invite(
     }
     let fingerprint = fingerprint(authority)?;
     let token = hex::encode(random::random().map_err(fault)?);
-    let until = Timestamp::now() + TOKEN_LASTS;
     // A cluster has one agent, but several people share a role. Older leads know only the change that replaces.
     shared.parts.consensus.linearizable().await?;
+    let now = shared.parts.consensus.now();
+    let until = now + TOKEN_LASTS;
     let is_person = !matches!(Principal::parse(&owner), Some(Principal::Cluster(_)));
-    let change = match is_person && shared.knowledge().has_unused_token(&owner, Timestamp::now()) {
+    let change = match is_person && shared.knowledge().has_unused_token(&owner, now) {
         true => Change::InviteAnother { token: digest(&token), owner, until },
         false => Change::Invite { token: digest(&token), owner, until },
     };

@@ -11,9 +11,9 @@ use qonnect_net::loopback::keeps_secrets;
 use qonnect_net::proxy::ProxyFallback;
 use qonnect_net::response::root_cause;
 use qonnect_schema::api::{
-    AddressView, ApplicationView, ClusterView, Decision, DeleteClaims, Event, Explanation, Invitation, Invite, Item,
-    LeadAddress, LeadRole, LeadView, LeftClaim, List, NodeView, PlacementView, Problem, RateView, Recovered, Recovery,
-    RevisionRecord, Revocation, Revoke, Sample, StateHash, TotalView,
+    AddressView, ApplicationView, ClusterView, Decision, DeleteClaims, Event, Explanation, Invitation,
+    Invite, Item, LeadAddress, LeadRole, LeadView, LeftClaim, List, NodeView, PlacementView, Problem,
+    RateView, Recovered, Recovery, RevisionRecord, Revocation, Revoke, Sample, StateHash, TotalView,
 };
 use qonnect_schema::documents::snapshot::Brake;
 use qonnect_schema::features::{self, Features};

@@ -11,9 +11,9 @@ use axum::{Json, Router};
 use qonnect_core::placement;
 use qonnect_schema::Snapshot;
 use qonnect_schema::api::{
-    ApplicationDetails, Authority, DeleteClaims, Explanation, Grant, Heartbeat, Invitation, Invite, LeadAddress, LeadView,
-    List, Neighbours, ProxyCertificate, Recovered, Recovery, Registration, ReleaseFolder, Report, Revoke,
-    SignedCertificate, SigningRequest,
+    ApplicationDetails, Authority, DeleteClaims, Explanation, Grant, Heartbeat, Invitation, Invite,
+    LeadAddress, LeadView, List, Neighbours, ProxyCertificate, Recovered, Recovery, Registration,
+    ReleaseFolder, Report, Revoke, SignedCertificate, SigningRequest,
 };
 use serde_json::Value;
 use tower_http::catch_panic::CatchPanicLayer;

@@ -6,5 +6,6 @@ pub(super) mod edit;
 pub(super) mod files;
 pub(super) mod multicluster;
 pub(super) mod output;
+pub(super) mod rates;
 pub(super) mod repository;
 pub(super) mod session;

@@ -13,6 +13,7 @@ macro_rules! files {
 }
 
 files! {
+    "amounts.js",
     "applications.js",
     "ask.js",
     "chart.js",
@@ -34,12 +35,15 @@ files! {
     "now.js",
     "page.js",
     "parts.js",
+    "rates.js",
     "route.js",
+    "savings.js",
     "states.js",
     "stream.js",
     "style.css",
     "table.js",
     "timeline.js",
+    "trust.js",
     "vendor.js",
     "verdict.js",
     "views.css",

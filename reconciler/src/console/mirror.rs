@@ -7,8 +7,8 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use jiff::Timestamp;
 use qonnect_schema::api::{
-    ApplicationView, ClusterView, Decision, Event, Item, LeadView, PlacementView, RateView, RevisionRecord, TotalView,
-    Update,
+    ApplicationView, ClusterView, Decision, Event, Item, LeadView, PlacementView, RateView, RevisionRecord,
+    TotalView, Update,
 };
 use qonnect_schema::documents::snapshot::Brake;
 use serde::Serialize;

@@ -178,7 +178,10 @@ impl Environment {
             "needed by the commands below",
         );
         terminal::hint("qonnect get clusters", "also nodes, apps, placements, revisions and events");
-        terminal::hint("qonnect get rates", "shows prices, watts and carbon intensities, each with its source");
+        terminal::hint(
+            "qonnect get rates",
+            "shows prices, watts and carbon intensities, each with its source",
+        );
         terminal::hint("qonnect raft status", "shows the leads and the leader");
         terminal::hint("qonnect explain bookinfo", "works after you have pushed apps/bookinfo again");
         let cluster = self.clusters.names().next().unwrap_or_default();
@@ -197,7 +200,8 @@ impl Environment {
 /// Shortens the times in `fleet.yaml`, so that lost clusters are detected and components move within seconds. Returns whether the fleet
 /// looks ahead.
 fn shorten_times(clone: &Clone) -> anyhow::Result<bool> {
-    const NOTE: &str = "# The times in `lease` and `moves` are short for the demo. Do not copy them to a real fleet.\n";
+    const NOTE: &str =
+        "# The times in `lease` and `moves` are short for the demo. Do not copy them to a real fleet.\n";
     let text = clone.read("fleet.yaml")?;
     let moves = yaml::from_str::<Fleet>(&text).context("the example's fleet.yaml is not valid")?.spec.moves;
     let shorten = |span: Span| Span((span.as_hours() * DAY.0 as f64 / 24.0).ceil() as u64);
@@ -262,13 +266,7 @@ fn cluster_names(example: &Path) -> anyhow::Result<Vec<String>> {
     Ok(names)
 }
 
-fn agent_config(
-    name: &str,
-    folder: &Path,
-    repository: &str,
-    leads: &[String],
-    kubeconfig: &Path,
-) -> Value {
+fn agent_config(name: &str, folder: &Path, repository: &str, leads: &[String], kubeconfig: &Path) -> Value {
     json!({
         "cluster": name,
         "data": folder.join(format!("agent-{name}")),

@@ -21,7 +21,10 @@ pub(super) async fn run(demo: &mut Environment, timeline: &mut Timeline) -> anyh
         ("return", "Start the cluster again: its agent deletes the old objects"),
         ("drain", "Drain a cluster: all its components move away"),
         ("kill", "Kill the leader in the middle of a change: another lead finishes it"),
-        ("carbon", "Follow a day of a generated carbon curve: a short dip moves nothing, a windy evening does"),
+        (
+            "carbon",
+            "Follow a day of a generated carbon curve: a short dip moves nothing, a windy evening does",
+        ),
         ("refuse", "Push a commit with an error: the leads refuse it, and nothing moves"),
         ("heal", "Delete an object by hand: the agent creates it again"),
         ("remove", "Remove the application: the agents delete all its objects"),

@@ -65,7 +65,11 @@ pub(super) async fn settled(demo: &mut Environment) -> anyhow::Result<List<Place
 }
 
 /// Waits until a component is Ready on another cluster and its move is complete. Returns the new cluster.
-pub(super) async fn moved_from(demo: &mut Environment, component: &str, from: &str) -> anyhow::Result<String> {
+pub(super) async fn moved_from(
+    demo: &mut Environment,
+    component: &str,
+    from: &str,
+) -> anyhow::Result<String> {
     let has_moved = |item: &PlacementView| {
         item.component == component
             && is_settled(item)
@@ -78,7 +82,11 @@ pub(super) async fn moved_from(demo: &mut Environment, component: &str, from: &s
 }
 
 /// Waits until nothing moves, and compares the cluster of a component with the next best one for an objective.
-pub(super) async fn runner_up(demo: &mut Environment, component: &str, objective: &str) -> anyhow::Result<Choice> {
+pub(super) async fn runner_up(
+    demo: &mut Environment,
+    component: &str,
+    objective: &str,
+) -> anyhow::Result<Choice> {
     let raw = |score: &Score| score.terms.iter().find(|term| term.name == objective).map(|term| term.raw);
     let compare = |item: &PlacementView| {
         let others = item.others.iter().filter(|other| other.refused.is_none());

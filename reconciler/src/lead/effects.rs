@@ -132,7 +132,7 @@ impl Effects {
 
     /// Sets the timer for the next tick. It replaces the previous one, because each decision names the next moment.
     fn wake(&mut self, at: Timestamp) {
-        let until = at.duration_since(Timestamp::now()).max(jiff::SignedDuration::ZERO);
+        let until = at.duration_since(self.consensus.now()).max(jiff::SignedDuration::ZERO);
         let events = self.events.clone();
         let alarm = self.runtime.spawn(async move {
             tokio::time::sleep(until.unsigned_abs()).await;

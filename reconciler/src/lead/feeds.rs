@@ -130,7 +130,9 @@ impl KnownZones {
         }
         self.from = Some((revision.clone(), knowledge.index, Instant::now()));
         let knowledge = knowledge.clone();
-        if let Ok(zones) = tokio::task::spawn_blocking(move || Zones::of(&revision, &knowledge.snapshot())).await {
+        if let Ok(zones) =
+            tokio::task::spawn_blocking(move || Zones::of(&revision, &knowledge.snapshot())).await
+        {
             self.zones = zones;
         }
     }
@@ -143,7 +145,12 @@ async fn record(consensus: &Consensus, leadership: RaftLeadership, update: Updat
     match consensus.propose_as(leadership, command).await {
         Ok(_) => {
             for notice in notices {
-                tracing::info!(feed = notice.feed, reason = notice.reason, why = notice.message, "a feed has changed");
+                tracing::info!(
+                    feed = notice.feed,
+                    reason = notice.reason,
+                    why = notice.message,
+                    "a feed has changed"
+                );
             }
             return true;
         }

@@ -25,7 +25,9 @@ use super::config::Config;
 use super::effects::{Effects, Gone};
 use super::events::{ActiveLeadership, Events, Input};
 use super::trace::Trace;
-use super::{agreement, backups, clock, deploy, feeds, forge, notes, propose, samples, spec, watch as watching};
+use super::{
+    agreement, backups, clock, deploy, feeds, forge, notes, propose, samples, spec, watch as watching,
+};
 use crate::api;
 use crate::api::liveness::Liveness;
 use crate::api::relay::Relay;
@@ -230,7 +232,8 @@ fn decide(
                 return;
             }
         }
-        if step(&mut effects, || core.decide(Timestamp::now())).is_err() {
+        let now = effects.consensus.now();
+        if step(&mut effects, || core.decide(now)).is_err() {
             return;
         }
         publish_failures.store(core.publish_failures(), Ordering::Relaxed);

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     AddressView, ApplicationView, ClusterView, Decision, Event, LeadView, LeftClaim, NodeView, PlacementView,
-    RevisionRecord, Revocation, Sample, StateHash, TotalView,
+    RateView, RevisionRecord, Revocation, Sample, StateHash, TotalView,
 };
 use crate::documents::snapshot::Brake;
 
@@ -87,6 +87,7 @@ items! {
     LeadView => |lead| lead.name.clone(),
     Revocation => |revocation| revocation.owner.clone(),
     TotalView => |total| format!("{}/{}", total.by, total.name),
+    RateView => |rate| format!("{}/{}/{}/{}", rate.cluster, rate.rate, rate.of, rate.source),
     // There is at most one.
     Brake => |_| "brake".into(),
 }

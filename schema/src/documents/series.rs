@@ -67,7 +67,11 @@ impl Series {
     /// Returns when a step begins.
     pub fn begin(&self, index: i64) -> Timestamp {
         let millisecond = self.start.as_millisecond().saturating_add(index.saturating_mul(self.step_ms()));
-        Timestamp::from_millisecond(millisecond).unwrap_or(if index < 0 { Timestamp::MIN } else { Timestamp::MAX })
+        Timestamp::from_millisecond(millisecond).unwrap_or(if index < 0 {
+            Timestamp::MIN
+        } else {
+            Timestamp::MAX
+        })
     }
 
     /// Returns when the last step ends.

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::diagnostic::{Diagnostic, Place, Severity};
 use crate::revision::hosts::WIDE_HOST;
+use crate::revision::quota::UNBOUNDED;
 use crate::scope::CLUSTER_SCOPED;
 use crate::tree::Tree;
 use crate::yaml::{self, Dialect, Fault, Limits, Node, Part, Range};
@@ -246,7 +247,7 @@ fn shorten(diagnostics: Vec<Diagnostic>) -> Vec<Diagnostic> {
     let mut judged = BTreeSet::new();
     let keep = |found: &Diagnostic| {
         // Leads judge these by their findings, however many errors other applications have.
-        if [WIDE_HOST, CLUSTER_SCOPED].contains(&found.code.as_str())
+        if [WIDE_HOST, CLUSTER_SCOPED, UNBOUNDED].contains(&found.code.as_str())
             && judged.insert((found.code.clone(), found.application.clone()))
         {
             return true;

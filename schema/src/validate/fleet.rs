@@ -68,6 +68,7 @@ pub(super) fn read(sources: &Sources<'_>, findings: &mut Findings) -> Declared {
     for (name, cluster) in &declared.clusters {
         check_cluster(cluster, &declared, Origin::document(&format!("clusters/{name}.yaml"), None), findings);
     }
+    super::node_budget::limit(&mut declared.clusters, findings);
     declared
 }
 

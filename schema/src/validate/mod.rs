@@ -22,6 +22,7 @@ mod hosts;
 mod kinds;
 mod kubernetes;
 mod manifests;
+mod node_budget;
 mod objects;
 mod quotas;
 mod rates;

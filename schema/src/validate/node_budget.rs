@@ -49,7 +49,8 @@ pub(super) fn limit(clusters: &mut BTreeMap<String, Cluster>, findings: &mut Fin
         }
     }
     let total = |most: u32| {
-        let each = entries.iter().map(|entry| entry.bytes_each.saturating_mul(entry.planned.min(most).into()));
+        let each =
+            entries.iter().map(|entry| entry.bytes_each.saturating_mul(entry.planned.min(most).into()));
         each.fold(0, u64::saturating_add)
     };
     let needed = total(u32::MAX);
@@ -57,7 +58,8 @@ pub(super) fn limit(clusters: &mut BTreeMap<String, Cluster>, findings: &mut Fin
         return;
     }
     // The highest count that fits, found bit by bit.
-    let higher = |most: u32, bit: u32| if total(most | (1 << bit)) <= BYTES_MAX { most | (1 << bit) } else { most };
+    let higher =
+        |most: u32, bit: u32| if total(most | (1 << bit)) <= BYTES_MAX { most | (1 << bit) } else { most };
     let most = (0..u32::BITS).rev().fold(0, higher).max(COUNT_MIN);
     let mut warned = BTreeSet::new();
     for entry in entries.into_iter().filter(|entry| entry.planned > most) {

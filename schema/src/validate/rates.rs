@@ -57,12 +57,15 @@ fn check_catalog(catalog: &Catalog, fleet: &FleetSpec, origin: Origin<'_>, findi
         return;
     }
     if currency != DOLLAR && catalog.per_dollar.is_none() {
-        let message = format!("the prices of the catalog are in `USD`, and those of the fleet in `{currency}`");
+        let message =
+            format!("the prices of the catalog are in `USD`, and those of the fleet in `{currency}`");
         findings
             .error(origin, "missing-field", "/spec/catalog", message)
             .help(format!("add `perDollar`: what one US dollar costs in `{currency}`"));
     }
-    for (field, rate, from) in [("perDollar", catalog.per_dollar, DOLLAR), ("perEuro", catalog.per_euro, EURO)] {
+    for (field, rate, from) in
+        [("perDollar", catalog.per_dollar, DOLLAR), ("perEuro", catalog.per_euro, EURO)]
+    {
         if currency == from && rate.is_some_and(|rate| rate != 1.0) {
             let message = format!("has no effect, because prices are in `{currency}`");
             findings
@@ -103,7 +106,12 @@ pub(super) fn check_cluster(
     if spec.discount.is_some() && fleet.is_some_and(|fleet| fleet.catalog.is_none()) {
         let edition = Edition::default();
         findings
-            .warning(origin, "no-effect", "/spec/discount", "lowers only the prices of the catalog, which is off")
+            .warning(
+                origin,
+                "no-effect",
+                "/spec/discount",
+                "lowers only the prices of the catalog, which is off",
+            )
             .help(format!("write `catalog: {{edition: {edition}}}` in `fleet.yaml`, or remove `discount`"));
     }
 }

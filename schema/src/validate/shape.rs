@@ -288,8 +288,11 @@ fn wrong_code(value: &Value, what: &str, letters: usize, standard: &str) -> Expl
 
 /// Suggests no similar edition: that would silently choose other figures.
 fn unknown_edition(shown: &str, editions: &[&str]) -> Explanation {
-    Explanation::new("unknown-value", format!("this version of QONNECT has no edition {shown} of the catalog"))
-        .help(format!("upgrade `qonnect` and all leads, or write one of {}", list(editions)))
+    Explanation::new(
+        "unknown-value",
+        format!("this version of QONNECT has no edition {shown} of the catalog"),
+    )
+    .help(format!("upgrade `qonnect` and all leads, or write one of {}", list(editions)))
 }
 
 /// Returns the description of a property, or else that of its type.

@@ -113,7 +113,8 @@ fn check_series(spec: &SignalsSpec, fleet: &FleetSpec, origin: Origin<'_>, findi
         if let Some(other) = before.replace(one).filter(|other| other.rate == *rate && other.name == *name)
             && series.start < other.series.end()
         {
-            let message = format!("overlaps another series for {}, which ends at {}", quoted(name), other.series.end());
+            let message =
+                format!("overlaps another series for {}, which ends at {}", quoted(name), other.series.end());
             findings
                 .error(origin, "duplicate-name", format!("{at}/start"), message)
                 .help("join the two, or let this one begin later");
@@ -146,7 +147,12 @@ fn check_values(
     let numbers = || values.iter().enumerate().filter_map(|(nth, value)| Some((nth, (*value)?)));
     if let Some((nth, _)) = numbers().find(|(_, value)| !(least..=VALUE_MAX).contains(value)) {
         findings
-            .error(origin, "out-of-range", pointer(nth), format!("is out of range, expected {least} to {VALUE_MAX}"))
+            .error(
+                origin,
+                "out-of-range",
+                pointer(nth),
+                format!("is out of range, expected {least} to {VALUE_MAX}"),
+            )
             .help("in a series, write `null` for a value that is not known");
     } else if is_electricity
         && let Some((nth, price)) = numbers().find(|(_, price)| is_unlikely_for_kwh(*price, Some(fleet)))
@@ -188,9 +194,27 @@ fn tables<'a>(spec: &'a SignalsSpec, declared: &'a Declared) -> [Table<'a>; 4] {
     }
     let (prices, known) = (series(Varying::Price), places(declared));
     [
-        Table { code: "unknown-region", what: "region, grid zone or country", entries: intensities, known: grids, is_open },
-        Table { code: "unknown-name", what: "bidding zone", entries: electricity, known: zones, is_open: false },
-        Table { code: "unknown-name", what: "name or region", entries: prices, known: known.clone(), is_open },
+        Table {
+            code: "unknown-region",
+            what: "region, grid zone or country",
+            entries: intensities,
+            known: grids,
+            is_open,
+        },
+        Table {
+            code: "unknown-name",
+            what: "bidding zone",
+            entries: electricity,
+            known: zones,
+            is_open: false,
+        },
+        Table {
+            code: "unknown-name",
+            what: "name or region",
+            entries: prices,
+            known: known.clone(),
+            is_open,
+        },
         Table { code: "unknown-name", what: "name or region", entries: ends, known, is_open: false },
     ]
 }
@@ -202,7 +226,8 @@ impl Table<'_> {
         let unused = given.difference(&self.known).count();
         let without_entry: Vec<&str> = self.known.difference(&given).copied().collect();
         let others = || self.entries.iter().filter(|(_, name)| !self.known.contains(name));
-        let slip = others().find_map(|entry| Some((entry, did_you_mean(entry.1, without_entry.iter().copied())?)));
+        let slip =
+            others().find_map(|entry| Some((entry, did_you_mean(entry.1, without_entry.iter().copied())?)));
         let Some((pointer, name)) = slip.as_ref().map(|(entry, _)| *entry).or_else(|| others().next()) else {
             return;
         };

@@ -11,6 +11,7 @@ use crate::claims::conflicts;
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::tree::Entry;
 
+mod bounds;
 mod cases;
 mod fleet_cases;
 mod kinds;

@@ -19,8 +19,9 @@ fn placed(mut tree: Tree, objective: &str) -> [(String, f64); 3] {
     let planned = plan(&checked.revision, &SnapshotSpec::default());
     ["productpage", "reviews", "ratings"].map(|name| {
         let placement = &planned.applications["bookinfo"].components[name];
-        let [here, there] = [&placement.score, &placement.others[0].score]
-            .map(|score| score.as_ref().unwrap().terms.iter().find(|term| term.name == objective).unwrap().raw);
+        let [here, there] = [&placement.score, &placement.others[0].score].map(|score| {
+            score.as_ref().unwrap().terms.iter().find(|term| term.name == objective).unwrap().raw
+        });
         (placement.cluster.clone().unwrap(), there / here)
     })
 }

@@ -56,14 +56,21 @@ fn weights_in_the_same_ratio_have_one_price_for_a_tonne_and_a_kwh() {
 
 #[test]
 fn millions_of_dollars_for_a_tonne_point_to_the_reference_but_millions_of_yen_do_not() {
-    let advice = |fleet: &str| planned(&WEIGHTS.replace("{references: {cost: 0.02}}", fleet)).tradeoffs[0].advice.clone();
+    let advice = |fleet: &str| {
+        planned(&WEIGHTS.replace("{references: {cost: 0.02}}", fleet)).tradeoffs[0].advice.clone()
+    };
     assert_eq!(advice("{}"), "cost hardly counts: lower `references.cost` in fleet.yaml to about 0.02");
-    assert_eq!(advice("{references: {cost: 3}, catalog: {edition: '2026-12', currency: JPY, perDollar: 150}}"), "");
+    assert_eq!(
+        advice("{references: {cost: 3}, catalog: {edition: '2026-12', currency: JPY, perDollar: 150}}"),
+        ""
+    );
 }
 
 #[test]
 fn a_plan_offers_the_catalog_only_where_it_is_off_and_knows_machines() {
-    let offers = |scenario: &str| planned(scenario).notes.iter().any(|note| note.contains("--what-if catalog=2026-12"));
+    let offers = |scenario: &str| {
+        planned(scenario).notes.iter().any(|note| note.contains("--what-if catalog=2026-12"))
+    };
     assert!(offers(CLOUDS));
     assert!(!offers(&CLOUDS.replace("fleet: {}", WITH_CATALOG)));
     assert!(!offers(&CLOUDS.replace("m6i.xlarge", "k3s").replace("e2-standard-4", "k3s")));

@@ -21,7 +21,9 @@ fn untyped(objectives: &str) -> String {
     };
     let (machine, region) = ("node.kubernetes.io/instance-type", "topology.kubernetes.io/region");
     let eks = state(&format!("{machine}: m6i.xlarge, {region}: eu-central-1"));
-    let gke = state(&format!("{machine}: e2-standard-4, {region}: europe-north1, cloud.google.com/gke-spot: 'true'"));
+    let gke = state(&format!(
+        "{machine}: e2-standard-4, {region}: europe-north1, cloud.google.com/gke-spot: 'true'"
+    ));
     let hetzner = state(&format!("{machine}: cpx31, {region}: fsn1"));
     let pi = state(&format!("{machine}: k3s"));
     format!(
@@ -49,7 +51,8 @@ fn without_the_catalog_labels_move_nothing() {
 
 #[test]
 fn ignored_labels_select_no_rate() {
-    let scenario = untyped("{carbon: 1}").replace("gke: {tier: cloud}", "gke: {tier: cloud, limits: {ignoreRates: true}}");
+    let scenario = untyped("{carbon: 1}")
+        .replace("gke: {tier: cloud}", "gke: {tier: cloud, limits: {ignoreRates: true}}");
     assert_ne!(place(&scenario), "gke");
 }
 
@@ -118,7 +121,9 @@ fn a_signal_that_ends_moves_nothing_not_even_for_a_limit() {
 
 #[test]
 fn the_catalog_counts_a_week_after_a_signal_has_ended() {
-    let moved = |end| place(&pair("{catalog: {edition: 2026-12}}", ["country: PL", "country: DE"], &grids(end), CARBON));
+    let moved = |end| {
+        place(&pair("{catalog: {edition: 2026-12}}", ["country: PL", "country: DE"], &grids(end), CARBON))
+    };
     assert_eq!(moved("2026-05-26T00:00:00Z"), "a");
     assert_eq!(moved("2026-05-25T00:00:00Z"), "b");
 }
@@ -155,7 +160,9 @@ fn a_lasting_gain_below_a_fifth_pays_unless_it_is_an_estimate() {
 #[test]
 fn a_price_that_is_known_to_return_in_seconds_moves_nothing() {
     let dip = |until: &str| {
-        let signal = format!("dip: {{source: s, time: 2026-06-01T12:00:00Z, validUntil: {until}, prices: [{{cluster: b, price: 0}}]}}");
+        let signal = format!(
+            "dip: {{source: s, time: 2026-06-01T12:00:00Z, validUntil: {until}, prices: [{{cluster: b, price: 0}}]}}"
+        );
         place(&pair(PAYBACK, ["defaults: {price: 2}", "defaults: {price: 3}"], &signal, COST))
     };
     assert_eq!((dip("2026-06-01T12:00:15Z"), dip("2026-06-01T14:00:00Z")), ("a".into(), "b".into()));
@@ -174,8 +181,11 @@ fn a_gap_in_a_series_is_stale_and_moves_nothing() {
 #[test]
 fn electricity_gets_its_surcharge_and_is_never_negative() {
     let paid = |price: f64| {
-        let signal = format!("market: {{source: s, time: 2026-01-01T00:00:00Z, electricity: [{{zone: DE-LU, price: {price}}}]}}");
-        let home = "electricity: {zone: DE-LU, surcharge: 0.25}, power: {idleWatts: 0, maxWatts: 4000}, pue: 2";
+        let signal = format!(
+            "market: {{source: s, time: 2026-01-01T00:00:00Z, electricity: [{{zone: DE-LU, price: {price}}}]}}"
+        );
+        let home =
+            "electricity: {zone: DE-LU, surcharge: 0.25}, power: {idleWatts: 0, maxWatts: 4000}, pue: 2";
         let (revision, snapshot) = world(&pair("{}", [home, ""], &signal, COST));
         Report::planned(&revision, &snapshot).before.cost
     };

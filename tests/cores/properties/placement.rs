@@ -53,8 +53,8 @@ fn cluster() -> impl Strategy<Value = ClusterSpec> {
             cordon,
             drain,
             nodes: vec![DeclaredNode {
-machine_type: None,
-spot: false,
+                machine_type: None,
+                spot: false,
                 name: "node".into(),
                 count,
                 cpu: Cpu(cpu * 1000),

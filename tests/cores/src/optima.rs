@@ -172,8 +172,8 @@ impl Instance {
                 energy: site.network_micro.map(|micro| micro as f64 / 1e6),
             },
             nodes: vec![DeclaredNode {
-machine_type: None,
-spot: false,
+                machine_type: None,
+                spot: false,
                 name: "node".into(),
                 count: 1,
                 cpu: Cpu(site.milli),

@@ -97,7 +97,10 @@ async fn prices_of_opencost_are_reported_and_stay_while_there_are_none() {
     let first = priced(&world, &[("worker", 230_000)]).await;
     assert_eq!(first.currency, "USD");
     let (_, checked) = world.ask("check");
-    assert!(checked.contains("ok       price: 2 nodes have a price, such as gone with 0.23 USD"), "{checked}");
+    assert!(
+        checked.contains("ok       price: 2 nodes have a price, such as gone with 0.23 USD"),
+        "{checked}"
+    );
 
     // Prometheus may have been late at the start, which the log has said as well.
     let warnings = || {
@@ -106,7 +109,8 @@ async fn prices_of_opencost_are_reported_and_stay_while_there_are_none() {
     };
     let before = warnings();
     *price.lock().unwrap() = "NaN";
-    wait_for("a warning", PATIENCE, async || (warnings() > before).then_some(()).ok_or(world.agent_log())).await;
+    wait_for("a warning", PATIENCE, async || (warnings() > before).then_some(()).ok_or(world.agent_log()))
+        .await;
     *price.lock().unwrap() = "0.08";
     let second = priced(&world, &[("worker", 80_000)]).await;
     assert_eq!(warnings(), before + 1);
@@ -122,7 +126,9 @@ async fn prices_of_opencost_are_reported_and_stay_while_there_are_none() {
 /// Returns a page with the series of OpenCost for two nodes.
 fn opencost(price: &str) -> String {
     let series = |node: &str| {
-        let labels = format!(r#"arch="amd64",instance="{node}",instance_type="m6i.xlarge",node="{node}",region="eu-central-1""#);
+        let labels = format!(
+            r#"arch="amd64",instance="{node}",instance_type="m6i.xlarge",node="{node}",region="eu-central-1""#
+        );
         format!("node_total_hourly_cost{{{labels}}} {price}\n")
     };
     format!("# TYPE node_total_hourly_cost gauge\n{}{}", series("worker"), series("gone"))
@@ -130,7 +136,8 @@ fn opencost(price: &str) -> String {
 
 /// Returns the prices in all reports, without repetitions.
 fn all_prices(world: &World) -> Vec<Arc<MeasuredPrices>> {
-    let mut all: Vec<_> = world.lead.all(|report| report.details.prices.clone()).into_iter().flatten().collect();
+    let mut all: Vec<_> =
+        world.lead.all(|report| report.details.prices.clone()).into_iter().flatten().collect();
     all.dedup();
     all
 }
@@ -140,7 +147,8 @@ async fn priced(world: &World, wanted: &[(&str, u64)]) -> Arc<MeasuredPrices> {
     world
         .reported("prices", |_| {
             let last = all_prices(world).pop().ok_or("none")?;
-            let fits = last.nodes.iter().map(|(node, price)| (node.as_str(), *price)).eq(wanted.iter().copied());
+            let fits =
+                last.nodes.iter().map(|(node, price)| (node.as_str(), *price)).eq(wanted.iter().copied());
             if fits { Ok(last) } else { Err(format!("{last:?}")) }
         })
         .await
@@ -157,7 +165,10 @@ async fn told(world: &World, what: &str, fits: impl Fn(&Usage) -> bool) -> Usage
 }
 
 /// Starts a Prometheus that collects a page from an exporter.
-async fn prometheus(world: &World, page: impl Fn() -> String + Clone + Send + Sync + 'static) -> (Process, SocketAddr) {
+async fn prometheus(
+    world: &World,
+    page: impl Fn() -> String + Clone + Send + Sync + 'static,
+) -> (Process, SocketAddr) {
     let exporter = tokio::net::TcpListener::bind(("127.0.0.1", 0)).await.unwrap();
     let target = exporter.local_addr().unwrap();
     let router = Router::new().route("/metrics", get(move || std::future::ready(page())));

@@ -30,6 +30,15 @@ tests:
         exp_alerts: [{exp_labels: {severity: warning, namespace: qonnect, service: qonnect-leads, pod: c}}]
       - {eval_time: 15m, alertname: QonnectNoLeader}
       - {eval_time: 15m, alertname: QonnectLeadDown}
+  - name: a feed is stale
+    interval: 1m
+    input_series:
+      - {series: 'qonnect_feed_stale{namespace="qonnect",service="qonnect-leads",pod="a",feed="energyCharts"}', values: 0x9 1x30}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: QonnectFeedStale}
+      - eval_time: 30m
+        alertname: QonnectFeedStale
+        exp_alerts: [{exp_labels: {severity: warning, feed: energyCharts}}]
   - name: no lead answers
     interval: 1m
     input_series: []

@@ -54,7 +54,8 @@ pub(super) fn series(points: &Points, every: Span, now: Timestamp) -> Option<(Se
     if too_late < now || until <= now {
         return None;
     }
-    let fresh_until = (now + ROUNDS_MISSED_MAX * every + GRACE).min(too_late + every + 10 * MINUTE).min(until);
+    let fresh_until =
+        (now + ROUNDS_MISSED_MAX * every + GRACE).min(too_late + every + 10 * MINUTE).min(until);
 
     // Finer steps are averaged, so that the limit of steps leaves room for the time to the next rounds.
     let least = (every / 4).min(15 * MINUTE);

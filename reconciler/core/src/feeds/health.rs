@@ -49,7 +49,8 @@ pub(super) fn check(feed: &str, state: &FeedState, status: &mut Status, now: Tim
         return None;
     }
     status.is_given_up = true;
-    let message =
-        format!("it has had no values for {zones} for seven days, so plans use the catalog or a default; {cause}");
+    let message = format!(
+        "it has had no values for {zones} for seven days, so plans use the catalog or a default; {cause}"
+    );
     notice(EventSeverity::Warning, "FeedLost", message)
 }

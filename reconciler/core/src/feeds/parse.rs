@@ -20,9 +20,11 @@ const MARKET_PRICE_MAX: f64 = 20.0;
 const PRICE_MAX: f64 = 1e9;
 
 const UNREADABLE: &str = "the answer is not in the provider's format: check `url`, and proxies on the way";
-const NO_DOCUMENT: &str = "the answer is no `Signals` document: check `url`, and the file with `qonnect validate`";
+const NO_DOCUMENT: &str =
+    "the answer is no `Signals` document: check `url`, and the file with `qonnect validate`";
 const OTHER_UNIT: &str = "the answer has another unit than the provider documents: check `url`";
-const OTHER_ZONE: &str = "the answer is for another zone: check the zone of the cluster, and `zones` of the feed";
+const OTHER_ZONE: &str =
+    "the answer is for another zone: check the zone of the cluster, and `zones` of the feed";
 const NOT_VALID: &str = "the document is not valid at this time: check its `time` and `validUntil`";
 
 /// The format of an answer, with the zone that was asked for.
@@ -41,13 +43,20 @@ impl Format {
     /// Returns the zone of the answer. `None`: it has all zones.
     pub(super) fn zone(&self) -> Option<&Zone> {
         match self {
-            Self::EnergyCharts(zone) | Self::GreatBritain(zone, _) | Self::ElectricityMaps(zone) => Some(zone),
+            Self::EnergyCharts(zone) | Self::GreatBritain(zone, _) | Self::ElectricityMaps(zone) => {
+                Some(zone)
+            }
             Self::Signals => None,
         }
     }
 
     /// Returns the points of the wanted zones. Values that cannot be right are left out.
-    pub(super) fn parse(&self, body: &[u8], wanted: &BTreeSet<Zone>, now: Timestamp) -> Parsed<Vec<(Zone, Points)>> {
+    pub(super) fn parse(
+        &self,
+        body: &[u8],
+        wanted: &BTreeSet<Zone>,
+        now: Timestamp,
+    ) -> Parsed<Vec<(Zone, Points)>> {
         let json = || serde_json::from_slice::<Value>(body).map_err(|_| UNREADABLE);
         let (zone, points) = match self {
             Self::EnergyCharts(zone) => (zone, energy_charts(&json()?, zone.0)?),
@@ -68,7 +77,9 @@ fn energy_charts(answer: &Value, rate: Varying) -> Parsed<Points> {
     let values: Vec<Option<f64>> = if rate == Varying::Electricity {
         check_unit(answer, "eur", "/mwh")?;
         let prices = column("price").ok_or(UNREADABLE)?.iter();
-        prices.map(|price| Some(price.as_f64()? / 1000.0).filter(|price| price.abs() <= MARKET_PRICE_MAX)).collect()
+        prices
+            .map(|price| Some(price.as_f64()? / 1000.0).filter(|price| price.abs() <= MARKET_PRICE_MAX))
+            .collect()
     } else {
         check_unit(answer, "g", "/kwh")?;
         let (measured, forecast) = (column("co2eq").ok_or(UNREADABLE)?, column("co2eq_forecast"));
@@ -82,7 +93,9 @@ fn energy_charts(answer: &Value, rate: Varying) -> Parsed<Points> {
 fn great_britain(answer: &Value, postcode: Option<&str>) -> Parsed<Points> {
     // The service answers a postcode that it does not know with `null` or an error, and status 200.
     if answer.is_null() || answer["error"].is_object() {
-        return Err("the provider does not know the zone: `gridZone` takes an outward postcode, as in GB-RG10");
+        return Err(
+            "the provider does not know the zone: `gridZone` takes an outward postcode, as in GB-RG10",
+        );
     }
     let mut periods = &answer["data"];
     if let Some(postcode) = postcode {
@@ -106,9 +119,14 @@ fn electricity_maps(answer: &Value, zone: &str) -> Parsed<Points> {
         None => return Err(UNREADABLE),
     };
     let times: Vec<i64> = rows.iter().filter_map(|row| millisecond(&row["datetime"])).collect();
-    let values =
-        rows.iter().filter_map(|row| Some((millisecond(&row["datetime"])?, intensity(&row["carbonIntensity"])?)));
-    Ok(Points { step: shortest_step(&times).unwrap_or(HOUR).min(HOUR), values: values.collect(), until: None })
+    let values = rows
+        .iter()
+        .filter_map(|row| Some((millisecond(&row["datetime"])?, intensity(&row["carbonIntensity"])?)));
+    Ok(Points {
+        step: shortest_step(&times).unwrap_or(HOUR).min(HOUR),
+        values: values.collect(),
+        until: None,
+    })
 }
 
 fn signals(body: &[u8], wanted: &BTreeSet<Zone>, now: Timestamp) -> Parsed<Vec<(Zone, Points)>> {
@@ -129,7 +147,8 @@ fn signals(body: &[u8], wanted: &BTreeSet<Zone>, now: Timestamp) -> Parsed<Vec<(
     };
     let prices = spec.prices.into_iter().map(|one| (Varying::Price, one.cluster, one.price.0));
     let electricity = spec.electricity.into_iter().map(|one| (Varying::Electricity, one.zone, one.price));
-    let grids = spec.grid_intensity.into_iter().map(|one| (Varying::GridIntensity, one.region, one.grams_per_kwh));
+    let grids =
+        spec.grid_intensity.into_iter().map(|one| (Varying::GridIntensity, one.region, one.grams_per_kwh));
     let quarter = 15 * MINUTE;
     for (rate, name, value) in prices.chain(electricity).chain(grids) {
         add((rate, name), quarter, BTreeMap::from([(now - now.rem_euclid(quarter), value)]));
@@ -137,7 +156,8 @@ fn signals(body: &[u8], wanted: &BTreeSet<Zone>, now: Timestamp) -> Parsed<Vec<(
     for one in spec.series {
         let series = one.series;
         let indexes = 0..series.values.len() as i64;
-        let values = indexes.filter_map(|index| Some((series.begin(index).as_millisecond(), series.value(index)?)));
+        let values =
+            indexes.filter_map(|index| Some((series.begin(index).as_millisecond(), series.value(index)?)));
         add((one.rate, one.name), series.step_ms(), values.collect());
     }
     Ok(all.into_iter().collect())

@@ -14,14 +14,14 @@ use super::state::FeedState;
 
 /// The countries for which Energy-Charts is asked.
 const EUROPE: [&str; 33] = [
-    "AT", "BA", "BE", "BG", "CH", "CY", "CZ", "DE", "DK", "EE", "ES", "FI", "FR", "GR", "HR", "HU", "IE", "IT",
-    "LT", "LU", "LV", "MD", "ME", "MK", "NL", "NO", "PL", "PT", "RO", "RS", "SE", "SI", "SK",
+    "AT", "BA", "BE", "BG", "CH", "CY", "CZ", "DE", "DK", "EE", "ES", "FI", "FR", "GR", "HR", "HU", "IE",
+    "IT", "LT", "LU", "LV", "MD", "ME", "MK", "NL", "NO", "PL", "PT", "RO", "RS", "SE", "SI", "SK",
 ];
 
 /// The bidding zones whose prices Energy-Charts gives under CC BY 4.0. The others are for private use, derived values included.
 const OPEN_PRICES: [&str; 16] = [
-    "AT", "BE", "CH", "CZ", "DE-LU", "DE-AT-LU", "DK1", "DK2", "FR", "HU", "IT-North", "NL", "NO2", "PL", "SE4",
-    "SI",
+    "AT", "BE", "CH", "CZ", "DE-LU", "DE-AT-LU", "DK1", "DK2", "FR", "HU", "IT-North", "NL", "NO2", "PL",
+    "SE4", "SI",
 ];
 
 /// Energy-Charts allows two requests a minute on each path.
@@ -63,7 +63,12 @@ impl Feed {
     }
 
     /// Returns the requests of a round.
-    pub(super) fn requests(&self, zones: &BTreeSet<Zone>, state: &FeedState, now: Timestamp) -> VecDeque<Request> {
+    pub(super) fn requests(
+        &self,
+        zones: &BTreeSet<Zone>,
+        state: &FeedState,
+        now: Timestamp,
+    ) -> VecDeque<Request> {
         let now = now.as_millisecond();
         let fetched = |zone: &Zone| state.get(zone).map(|series| series.fetched.as_millisecond());
         // A rate limit ends a round early. So that it does not always hit the same zones, the oldest go first.
@@ -84,13 +89,18 @@ impl Feed {
                         None => format!("intensity/{from}/fw48h"),
                     };
                     let format = Format::GreatBritain(zone.clone(), postcode(&zone.1).map(Into::into));
-                    add(Duration::ZERO, self.address("https://api.carbonintensity.org.uk", &path, ""), format);
+                    add(
+                        Duration::ZERO,
+                        self.address("https://api.carbonintensity.org.uk", &path, ""),
+                        format,
+                    );
                 }
             }
             Provider::ElectricityMaps => {
                 for zone in zones {
                     for what in ["latest", "history", "forecast"] {
-                        let (path, query) = (format!("v3/carbon-intensity/{what}"), format!("zone={}", zone.1));
+                        let (path, query) =
+                            (format!("v3/carbon-intensity/{what}"), format!("zone={}", zone.1));
                         let url = self.address("https://api.electricitymaps.com", &path, &query);
                         add(Duration::ZERO, url, Format::ElectricityMaps(zone.clone()));
                     }
@@ -138,7 +148,9 @@ impl Feed {
             Provider::EnergyCharts if OPEN_PRICES.contains(&zone.as_str()) => {
                 ("Energy-Charts", "Bundesnetzagentur | SMARD.de through Energy-Charts.info, CC BY 4.0", true)
             }
-            Provider::EnergyCharts => ("Energy-Charts", "Energy-Charts.info, for private and internal use", false),
+            Provider::EnergyCharts => {
+                ("Energy-Charts", "Energy-Charts.info, for private and internal use", false)
+            }
             Provider::GreatBritain => {
                 ("Carbon Intensity API", "National Energy System Operator, CC BY 4.0", true)
             }

@@ -70,7 +70,8 @@ impl Round {
         now: Timestamp,
     ) -> Self {
         let is_one_request = feed.provider == Provider::Signals;
-        let asked: BTreeSet<Zone> = zones.iter().take(if is_one_request { usize::MAX } else { ZONES_MAX }).cloned().collect();
+        let asked: BTreeSet<Zone> =
+            zones.iter().take(if is_one_request { usize::MAX } else { ZONES_MAX }).cloned().collect();
         let requests = feed.requests(&asked, state, now);
         let is_early = now < status.next;
         status.tries = status.tries.saturating_add(1);
@@ -154,9 +155,12 @@ impl Round {
         }
         // By then the catalog counts, and an event has said so.
         let is_gone = |zone: &Zone| {
-            state.get(zone).is_some_and(|old| old.fresh_until.as_millisecond() + BACK + DAY < now.as_millisecond())
+            state
+                .get(zone)
+                .is_some_and(|old| old.fresh_until.as_millisecond() + BACK + DAY < now.as_millisecond())
         };
-        let dropped = lacking.iter().copied().filter(|zone| is_document && !series.is_empty() && is_gone(zone));
+        let dropped =
+            lacking.iter().copied().filter(|zone| is_document && !series.is_empty() && is_gone(zone));
         let dropped = dropped.cloned().collect();
 
         let mut status = state.status.clone();
@@ -189,11 +193,14 @@ impl Round {
     fn problem(&self, zone: &Zone) -> String {
         let mut problems = self.problems.iter();
         let own = problems.find(|(of, _)| of.as_ref().is_none_or(|of| of == zone));
-        let count = if self.feed.provider == Provider::Signals { self.points.len() } else { self.zones.len() };
+        let count =
+            if self.feed.provider == Provider::Signals { self.points.len() } else { self.zones.len() };
         match own {
             // A key without the forecast is refused in every round. That is not why the latest value is useless.
             Some((_, problem)) if !self.points.contains_key(zone) => problem.clone(),
-            _ if count > ZONES_MAX => format!("a feed has at most {ZONES_MAX} zones: choose them with `zones`"),
+            _ if count > ZONES_MAX => {
+                format!("a feed has at most {ZONES_MAX} zones: choose them with `zones`")
+            }
             _ => NO_VALUE.into(),
         }
     }

@@ -56,7 +56,9 @@ pub fn begin(
 ) -> (Update, Vec<Round>) {
     let names = config::names(feeds);
     let (mut update, mut rounds) = (Update::default(), Vec::new());
-    update.feeds.extend(fetched.0.keys().filter(|name| !names.contains(name)).map(|name| (name.clone(), None)));
+    update
+        .feeds
+        .extend(fetched.0.keys().filter(|name| !names.contains(name)).map(|name| (name.clone(), None)));
     let (unknown, mut taken) = (FeedState::default(), BTreeSet::<Zone>::new());
     for (rank, (name, feed)) in names.iter().zip(feeds).enumerate() {
         let known = fetched.0.get(name);

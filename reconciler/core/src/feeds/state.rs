@@ -119,9 +119,9 @@ impl Fetched {
 
 impl FeedState {
     pub(super) fn all(&self) -> impl Iterator<Item = (Zone, &Arc<FeedSeries>)> {
-        self.series.iter().flat_map(|(rate, named)| {
-            named.iter().map(move |(name, series)| ((*rate, name.clone()), series))
-        })
+        self.series
+            .iter()
+            .flat_map(|(rate, named)| named.iter().map(move |(name, series)| ((*rate, name.clone()), series)))
     }
 
     pub(super) fn get(&self, (rate, name): &Zone) -> Option<&FeedSeries> {

@@ -35,7 +35,10 @@ struct Leader {
 impl Leader {
     fn new(providers: &[Provider], zones: &[(Varying, &str)]) -> Self {
         let url = format!("https://ada:{TOKEN}@rates.test/all?key={TOKEN}");
-        let feed = |provider: &Provider| Feed { url: (*provider == Signals).then(|| url.clone()), ..Feed::new(*provider) };
+        let feed = |provider: &Provider| Feed {
+            url: (*provider == Signals).then(|| url.clone()),
+            ..Feed::new(*provider)
+        };
         let asked: BTreeSet<Zone> = zones.iter().map(|(rate, name)| (*rate, (*name).to_owned())).collect();
         Self {
             feeds: providers.iter().map(feed).collect(),
@@ -58,7 +61,8 @@ impl Leader {
     }
 
     fn begin(&mut self) -> Vec<Round> {
-        let (update, rounds) = begin(&self.feeds, &self.zones, &self.knowledge.feeds, &BTreeSet::new(), self.now);
+        let (update, rounds) =
+            begin(&self.feeds, &self.zones, &self.knowledge.feeds, &BTreeSet::new(), self.now);
         self.record(update);
         rounds
     }
@@ -105,7 +109,9 @@ fn status(code: u16, retry_after: Option<&str>) -> Answer {
 fn document(mut spec: Value) -> Answer {
     spec["source"] = json!(TOKEN);
     spec["time"] = json!("2026-01-01T00:00:00Z");
-    body(json!({"apiVersion": "qonnect.io/v1alpha1", "kind": "Signals", "metadata": {"name": "all"}, "spec": spec}))
+    body(
+        json!({"apiVersion": "qonnect.io/v1alpha1", "kind": "Signals", "metadata": {"name": "all"}, "spec": spec}),
+    )
 }
 
 /// Answers with this intensity, and 80 EUR/MWh, from two hours before a time to ten hours after it.
@@ -120,7 +126,8 @@ fn answer(url: &str, now: i64, grams: Value) -> Answer {
         body(json!({"unix_seconds": seconds, "price": all(&json!(80.0)), "unit": "EUR / MWh"}))
     } else if url.contains("/fw48h") {
         let from = |second: i64| at(second).strftime("%Y-%m-%dT%H:%MZ").to_string();
-        let period = |second: i64| json!({"from": from(second), "intensity": {"forecast": grams, "actual": null}});
+        let period =
+            |second: i64| json!({"from": from(second), "intensity": {"forecast": grams, "actual": null}});
         let periods: Vec<Value> = times(1800).map(period).collect();
         match url.split_once("/postcode/") {
             Some((_, postcode)) => body(json!({"data": {"postcode": postcode, "data": periods}})),
@@ -167,7 +174,8 @@ fn each_zone_is_asked_of_the_first_provider_that_knows_it() {
     assert_eq!(grids.map(|(rate, zone)| leader.value(rate, zone)), [Some(300.0); 4]);
     assert_eq!(leader.value(Electricity, "DE-LU"), Some(0.08));
     assert_eq!(leader.series(Electricity, "FI").unwrap().currency.as_deref(), Some("EUR"));
-    let open: Vec<bool> = zones.iter().map(|(rate, zone)| leader.series(*rate, zone).unwrap().is_open).collect();
+    let open: Vec<bool> =
+        zones.iter().map(|(rate, zone)| leader.series(*rate, zone).unwrap().is_open).collect();
     assert_eq!(open, [true, true, true, false, true, false]);
 }
 
@@ -178,7 +186,10 @@ fn zones_follow_from_the_clusters() {
     spec.country = Some("DE".into());
     spec.electricity = serde_json::from_value(json!({"zone": "DE-LU"})).unwrap();
     let zones = Zones::of(&revision, &Default::default());
-    assert_eq!(zones.asked, BTreeSet::from([(Electricity, "DE-LU".to_owned()), (GridIntensity, "DE".to_owned())]));
+    assert_eq!(
+        zones.asked,
+        BTreeSet::from([(Electricity, "DE-LU".to_owned()), (GridIntensity, "DE".to_owned())])
+    );
     assert!(zones.named.contains(&(Price, "b".to_owned())));
 }
 
@@ -208,7 +219,11 @@ fn a_day_of_any_failure_changes_no_value_gives_one_event_and_keeps_the_quota() {
             leader.run(24 * 60, failure);
             let case = format!("{provider:?} {number}");
             assert_eq!(leader.knowledge.snapshot().feeds, before, "{case}");
-            assert_eq!((leader.value(GridIntensity, zone), leader.reasons()), (None, vec!["FeedStale"]), "{case}");
+            assert_eq!(
+                (leader.value(GridIntensity, zone), leader.reasons()),
+                (None, vec!["FeedStale"]),
+                "{case}"
+            );
             assert!(leader.requests.len() <= 30 * round, "{case}: {}", leader.requests.len());
             leader.run(64, &healthy);
             assert_eq!(leader.reasons(), ["FeedStale", "FeedFresh"], "{case}");
@@ -224,7 +239,11 @@ fn answers_for_another_zone_or_in_another_unit_are_refused() {
         (EnergyCharts, json!({"unix_seconds": [START, START + 900], "co2eq": [600]}), "format"),
         (GreatBritain, json!({"data": [{"postcode": "EH1", "data": []}]}), "another zone"),
         (GreatBritain, json!({"error": {"message": TOKEN}}), "outward postcode"),
-        (ElectricityMaps, json!({"zone": "FR", "carbonIntensity": 20, "datetime": at(START)}), "another zone"),
+        (
+            ElectricityMaps,
+            json!({"zone": "FR", "carbonIntensity": 20, "datetime": at(START)}),
+            "another zone",
+        ),
     ];
     for (provider, answer, cause) in cases {
         let (mut leader, zone) = one_zone(provider);
@@ -263,7 +282,9 @@ fn a_zone_that_never_has_values_hides_no_outage_and_a_week_gives_one_more_event(
 #[test]
 fn retry_after_holds_also_for_new_zones_but_not_for_ever() {
     let year = (365 * 24 * HOUR).to_string();
-    for (header, hours) in [("7200", 2), ("Fri, 15 Jan 2027 11:00:00 GMT", 3), (year.as_str(), 24), ("soon", 1)] {
+    for (header, hours) in
+        [("7200", 2), ("Fri, 15 Jan 2027 11:00:00 GMT", 3), (year.as_str(), 24), ("soon", 1)]
+    {
         let (mut leader, _) = one_zone(ElectricityMaps);
         leader.run(2, &|_, _| status(429, Some(header)));
         leader.zones.asked.insert((GridIntensity, "FR".into()));
@@ -317,7 +338,8 @@ fn a_new_zone_is_asked_for_within_minutes_and_what_is_not_used_is_dropped() {
 
 #[test]
 fn fifty_zones_add_a_hundred_entries_a_day_and_keep_the_rate_limit() {
-    let names: Vec<String> = (1..=10).flat_map(|n| ["DE-", "GB-E", "US-", "SE"].map(|z| format!("{z}{n}"))).collect();
+    let names: Vec<String> =
+        (1..=10).flat_map(|n| ["DE-", "GB-E", "US-", "SE"].map(|z| format!("{z}{n}"))).collect();
     let grids = names.iter().map(|name| (GridIntensity, name.as_str()));
     let prices = names.iter().filter(|name| name.starts_with("SE")).map(|name| (Electricity, name.as_str()));
     let zones: Vec<_> = grids.chain(prices).collect();
@@ -327,7 +349,8 @@ fn fifty_zones_add_a_hundred_entries_a_day_and_keep_the_rate_limit() {
     assert!(leader.reasons().is_empty(), "{:?}", leader.knowledge.events);
     assert!(leader.log.iter().all(|entry| entry.len() < 32 << 10));
     for path in ["/co2eq", "/price"] {
-        let times: Vec<i64> = leader.requests.iter().filter(|(_, url)| url.contains(path)).map(|one| one.0).collect();
+        let times: Vec<i64> =
+            leader.requests.iter().filter(|(_, url)| url.contains(path)).map(|one| one.0).collect();
         assert!(times.windows(3).all(|three| three[2] - three[0] > 60), "{path}");
     }
 }
@@ -354,7 +377,9 @@ fn a_document_gives_plain_values_and_series_of_bounded_size_before_later_feeds()
         "electricity": [{"zone": "FI", "price": -0.01}],
         "series": [{"rate": "gridIntensity", "for": "DE", "start": at(START - 100 * HOUR), "step": "1m", "values": minutes}],
     });
-    leader.run(4, &|url, now| if url.contains("rates.test") { document(spec.clone()) } else { healthy(url, now) });
+    leader.run(4, &|url, now| {
+        if url.contains("rates.test") { document(spec.clone()) } else { healthy(url, now) }
+    });
     assert_eq!(zones.map(|(rate, zone)| leader.value(rate, zone)), [0.5, -0.01, 107.0, 300.0].map(Some));
     assert_eq!(leader.series(Price, "unknown"), None);
     let feed = leader.series(GridIntensity, "DE").unwrap();

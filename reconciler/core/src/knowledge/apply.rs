@@ -90,6 +90,7 @@ impl Knowledge {
             Change::InviteAnother { token, owner, until } => self.invite_another(token, owner, *until),
             Change::Enrol { token, key } => self.enrol(token, key),
             Change::SetClock { to } => self.set_clock(*to),
+            Change::SkipTime { to } => self.skip_time(*to),
             Change::Rates(update) => self.record_rates(update),
             Change::Event { severity, reason, regarding, message } => {
                 self.tell(*severity, reason, regarding.clone(), message);
@@ -262,7 +263,8 @@ impl Knowledge {
         if intent.epoch != self.epoch {
             return CommandResult::Superseded;
         }
-        // The commit may assume that leases have ended on a cluster that has been allowed to renew them since.
+        // The commit may assume that leases have ended on a cluster that has been allowed to renew them since, or have
+        // deadlines from before a jump of the clock.
         if intent.kb_index < self.renewed {
             return CommandResult::Superseded;
         }

@@ -35,7 +35,7 @@ impl SetBack {
 
 impl Knowledge {
     /// Returns the snapshot at the time of a clock, which may have jumped since the last command.
-    pub(crate) fn snapshot_at(&self, clock: Timestamp) -> SnapshotSpec {
+    pub fn snapshot_at(&self, clock: Timestamp) -> SnapshotSpec {
         let mut knowledge = self.clone();
         knowledge.advance_to(clock);
         knowledge.snapshot()

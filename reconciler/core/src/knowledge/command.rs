@@ -111,6 +111,8 @@ pub enum Change {
     Enrol { token: String, key: String },
     /// Sets the time back to that of the leader, because a clock was or is wrong.
     SetClock { to: Timestamp },
+    /// Sets the time forward to that of the leader, whose clock has jumped. No wait counts the step.
+    SkipTime { to: Timestamp },
     /// Records that rounds of feeds begin, or what they have delivered.
     Rates(Box<Update>),
     /// Records an event for users.
@@ -250,6 +252,7 @@ impl fmt::Display for Command {
                 write!(f, "Invite({owner}) {key}")
             }
             Change::Enrol { .. } => write!(f, "Enrol {key}"),
+            Change::SkipTime { to } => write!(f, "SkipTime({to}) {key}"),
             Change::SetClock { to } => write!(f, "SetClock({to}) {key}"),
             Change::Rates(_) => write!(f, "Rates {key}"),
             Change::Event { reason, .. } => write!(f, "Event({reason}) {key}"),

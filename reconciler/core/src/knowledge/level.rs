@@ -37,6 +37,9 @@ impl Level {
     /// A clock that is set back.
     pub const CLOCK: Self = Self(7);
 
+    /// A clock that jumps forward.
+    pub const CLOCK_JUMPS: Self = Self(8);
+
     /// Values of feeds.
     pub const RATES: Self = Self(8);
 
@@ -65,6 +68,7 @@ impl Change {
     pub fn level(&self) -> Level {
         match self {
             Self::Rates(_) => Level::RATES,
+            Self::SkipTime { .. } => Level::CLOCK_JUMPS,
             Self::SetClock { .. } => Level::CLOCK,
             Self::InviteAnother { .. } => Level::SEVERAL_TOKENS,
             Self::DeleteLeftovers { .. } => Level::LEFTOVERS,

@@ -46,7 +46,7 @@ mod settled;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use clock::AHEAD_MAX;
+pub use clock::AHEAD_MAX;
 pub use command::{Change, Command, CommandResult, Good, Intent, Note, Outcome};
 use hashes::Hashes;
 pub use history::{FirstPlaces, Sampled};
@@ -143,7 +143,7 @@ pub struct Knowledge {
     /// By reason: the number of all events so far.
     #[serde(default)]
     pub told: Arc<BTreeMap<String, u64>>,
-    /// The index of the last entry that allowed leases again on a cluster where they had ended.
+    /// The index of the last entry that allowed leases again on a cluster where they had ended, or that skipped time.
     #[serde(default)]
     renewed: u64,
     keys: Keys,

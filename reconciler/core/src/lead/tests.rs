@@ -65,8 +65,8 @@ fn candidate(commit: &str, applications: &[&str]) -> Box<Candidate> {
         ((*name).to_owned(), Arc::new(source))
     };
     let node = DeclaredNode {
-machine_type: None,
-spot: false,
+        machine_type: None,
+        spot: false,
         name: "n".into(),
         count: 1,
         cpu: Cpu(4000),

@@ -21,7 +21,8 @@ use crate::rates;
 /// Returns the next moment after the one of the snapshot at which the same documents and reports can lead to another
 /// decision.
 pub fn next_deadline(snapshot: &SnapshotSpec, revision: &Revision) -> Option<Timestamp> {
-    let SnapshotSpec { now, clusters, placements, index: _, finished: _, brake: _, revoked: _, feeds: _ } = snapshot;
+    let SnapshotSpec { now, clusters, placements, index: _, finished: _, brake: _, revoked: _, feeds: _ } =
+        snapshot;
     let Revision {
         fleet,
         applications,

@@ -48,6 +48,7 @@ pub use answers::running::explain_running;
 pub use answers::sources::explain;
 pub use answers::survive::{Loss, survive};
 pub use answers::totals::{sample, totals};
+pub use answers::tradeoff::tradeoff;
 pub use answers::what_if::{Error as WhatIfError, WhatIf, what_if};
 pub use fleet::maintenance::CurrentMaintenance;
 pub(crate) use fleet::maintenance::next_change as next_maintenance_change;

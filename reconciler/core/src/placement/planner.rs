@@ -345,7 +345,8 @@ impl Planner {
             self.problem.update_home(id);
         }
         usage.iter().for_each(|(id, before)| self.problem.update_least_usage(*id, cluster, before));
-        let applications: BTreeSet<_> = usage.iter().map(|(id, _)| self.problem.components[*id].application).collect();
+        let applications: BTreeSet<_> =
+            usage.iter().map(|(id, _)| self.problem.components[*id].application).collect();
         for application in applications {
             self.problem.update_limits(application);
             self.solution.account(&self.problem, application);

@@ -80,8 +80,16 @@ impl<'a> Input<'a> {
         let Revision { fleet, clusters, signals, applications, commit: _, time: _, tenants: _, held: _ } =
             revision;
         // The brake holds moves back, not plans. Feeds are compared with the rates of each cluster.
-        let SnapshotSpec { now, clusters: states, placements, finished, index: _, brake: _, revoked: _, feeds: _ } =
-            snapshot;
+        let SnapshotSpec {
+            now,
+            clusters: states,
+            placements,
+            finished,
+            index: _,
+            brake: _,
+            revoked: _,
+            feeds: _,
+        } = snapshot;
         Self {
             fleet,
             clusters,
@@ -106,7 +114,8 @@ impl<'a> Input<'a> {
 
     /// Returns whether planning reads anything else about a cluster than before, apart from its round trips.
     fn differs_in_cluster(&self, new: &Self, name: &str, cluster: &Cluster) -> bool {
-        let rates = |input: &Self| ClusterRates::new(input.fleet, &input.signals, input.snapshot, cluster).version();
+        let rates =
+            |input: &Self| ClusterRates::new(input.fleet, &input.signals, input.snapshot, cluster).version();
         let closed =
             |input: &Self| is_closed(input.fleet.connectivity, input.clusters, input.states, cluster);
         self.clusters[name] != *cluster
@@ -274,8 +283,12 @@ fn stuck(state: &ClusterState) -> impl Iterator<Item = &ComponentRef> {
 }
 
 /// The nodes of a cluster, their details, what it offers beside them, and their prices.
-type ReportedNodes<'a> =
-    (&'a Option<Vec<Node>>, &'a Option<BTreeMap<String, NodeDetails>>, &'a Option<Arc<Offers>>, &'a Option<Arc<MeasuredPrices>>);
+type ReportedNodes<'a> = (
+    &'a Option<Vec<Node>>,
+    &'a Option<BTreeMap<String, NodeDetails>>,
+    &'a Option<Arc<Offers>>,
+    &'a Option<Arc<MeasuredPrices>>,
+);
 
 /// Returns what planning reads of the state of a cluster: its status, its nodes, and the components that it reports Ready.
 fn condition(state: &ClusterState) -> (ClusterStatus, ReportedNodes<'_>, impl Iterator<Item = (&str, &str)>) {

@@ -10,13 +10,21 @@ use super::rate::{Ended, Rate, Source};
 
 impl ClusterRates<'_> {
     /// Returns what a user can do about a guessed or stale rate. `node` is one that has it.
-    pub(crate) fn advice<T>(&self, kind: RateKind, rate: &Rate<'_, T>, node: Option<&Node>) -> Option<String> {
+    pub(crate) fn advice<T>(
+        &self,
+        kind: RateKind,
+        rate: &Rate<'_, T>,
+        node: Option<&Node>,
+    ) -> Option<String> {
         Some(match (rate.trust, rate.ended, rate.source) {
             (Trust::Known | Trust::Estimate, ..) => return None,
-            (Trust::Stale, Some(Ended::Signal(document, _)), _) | (Trust::Stale, _, Source::Signal(document)) => {
+            (Trust::Stale, Some(Ended::Signal(document, _)), _)
+            | (Trust::Stale, _, Source::Signal(document)) => {
                 format!("renew or delete {}", document.path)
             }
-            (Trust::Stale, _, Source::Measured(_)) => "check `measure.price` of the agent, and its Prometheus".into(),
+            (Trust::Stale, _, Source::Measured(_)) => {
+                "check `measure.price` of the agent, and its Prometheus".into()
+            }
             (Trust::Stale, ..) => "the event FeedStale says why; `qonnect events` shows it".into(),
             (Trust::Guess, ..) => self.line(kind, node),
         })
@@ -39,13 +47,21 @@ impl ClusterRates<'_> {
             RateKind::Power => write("`power: {idleWatts: WATTS, maxWatts: WATTS}`"),
             RateKind::Pue => write("`pue: 1.2`, or the site's own figure,"),
             RateKind::Electricity if self.fleet.exchange_rate(EURO).is_none() => {
-                format!("{}, or give the leads a feed and write `catalog.perEuro` in fleet.yaml", write("`electricity.price`"))
+                format!(
+                    "{}, or give the leads a feed and write `catalog.perEuro` in fleet.yaml",
+                    write("`electricity.price`")
+                )
             }
-            RateKind::Electricity => format!("{}, or give the leads a feed for the zone", write("`electricity.price`")),
+            RateKind::Electricity => {
+                format!("{}, or give the leads a feed for the zone", write("`electricity.price`"))
+            }
             RateKind::GridIntensity => match (&spec.country, is_off) {
                 (Some(_), true) => switch_on,
                 (Some(country), false) => {
-                    format!("the catalog has no country {country}; {}", write("a code of ISO 3166, such as `country: GB`,"))
+                    format!(
+                        "the catalog has no country {country}; {}",
+                        write("a code of ISO 3166, such as `country: GB`,")
+                    )
                 }
                 (None, true) => format!("{switch_on}, and {}", write("its country, such as `country: DE`,")),
                 (None, false) => write("its country, such as `country: DE`,"),

@@ -49,7 +49,9 @@ impl<'a> ClusterRates<'a> {
                 let said = signals.varying.get(&rate).and_then(|all| all.get(name)).into_iter().flatten();
                 // `prices` names clusters, and a region may be called like one.
                 let counts = |said: &&Said<'_, Values<'_>>| {
-                    rate != Varying::Price || name == cluster.name() || matches!(said.value, Values::Series(_))
+                    rate != Varying::Price
+                        || name == cluster.name()
+                        || matches!(said.value, Values::Series(_))
                 };
                 track.said.extend(said.rev().filter(counts));
                 track.feed = track.feed.or_else(|| {
@@ -80,7 +82,11 @@ impl<'a> ClusterRates<'a> {
         let default = || {
             let rate = Rate::of_fleet(self.fleet.defaults.pue, FleetDefaults::default().pue);
             // Sites differ by far less than grids do, so a country is enough for the catalog.
-            if self.edition().is_some() { Rate { trust: rate.trust.min(Trust::Estimate), ..rate } } else { rate }
+            if self.edition().is_some() {
+                Rate { trust: rate.trust.min(Trust::Estimate), ..rate }
+            } else {
+                rate
+            }
         };
         let rate = track::newest(said, self.now).or_else(typed).or_else(of_provider).unwrap_or_else(default);
         rate.in_place_of(track::ended(said, self.now))
@@ -126,7 +132,11 @@ impl<'a> ClusterRates<'a> {
         let price = spec.egress.price.map(|price| price.0);
         [
             rate(&self.signals.egress_price, price, Rate::of_fleet(defaults.price.0, built_in.price.0)),
-            rate(&self.signals.egress_energy, spec.egress.energy, Rate::of_fleet(defaults.energy, built_in.energy)),
+            rate(
+                &self.signals.egress_energy,
+                spec.egress.energy,
+                Rate::of_fleet(defaults.energy, built_in.energy),
+            ),
         ]
     }
 
@@ -156,7 +166,8 @@ impl<'a> ClusterRates<'a> {
             (price, self.measured_trust(), self.power_version()),
             (plain(self.pue()), plain(self.intensity(now)), self.electricity(now).map(plain)),
             self.egress().map(plain),
-            looks_ahead.then(|| [&self.price, &self.electricity, &self.intensity].map(|track| track.version(now))),
+            looks_ahead
+                .then(|| [&self.price, &self.electricity, &self.intensity].map(|track| track.version(now))),
         )
     }
 
@@ -190,10 +201,15 @@ fn estimate<'a>(value: f64, edition: Edition) -> Rate<'a> {
 }
 
 /// Returns the provider's region of a cluster: by the label of its nodes, else by its `region`.
-pub(super) fn region(fleet: &FleetSpec, snapshot: &SnapshotSpec, cluster: &Cluster) -> Option<&'static Region> {
+pub(super) fn region(
+    fleet: &FleetSpec,
+    snapshot: &SnapshotSpec,
+    cluster: &Cluster,
+) -> Option<&'static Region> {
     let (catalog, spec) = (Catalog::of(fleet.catalog.as_ref()?.edition), &cluster.spec);
     let state = snapshot.clusters.get(cluster.name()).filter(|_| !spec.limits.ignore_rates);
-    let reported = state.and_then(|state| state.nodes.as_ref()).into_iter().flatten().map(|node| &node.labels);
+    let reported =
+        state.and_then(|state| state.nodes.as_ref()).into_iter().flatten().map(|node| &node.labels);
     let declared = spec.nodes.iter().chain(spec.growth.iter().flat_map(|growth| &growth.nodes));
     let label = reported.chain(declared.map(|node| &node.labels)).find_map(|labels| labels.get(REGION));
     let typed = spec.region.as_ref().filter(|_| spec.country.is_none());
@@ -209,9 +225,13 @@ pub(super) fn names<'a>(
     let (own, detected) = (spec.region.as_deref(), region.map(|region| region.name));
     let names = match rate {
         Varying::Price => [Some(cluster.name()), own, detected, None, None],
-        Varying::Electricity => [spec.electricity.as_ref().and_then(|one| one.zone.as_deref()), None, None, None, None],
+        Varying::Electricity => {
+            [spec.electricity.as_ref().and_then(|one| one.zone.as_deref()), None, None, None, None]
+        }
         Varying::GridIntensity => {
-            let zone = region.filter(|_| spec.grid_zone.is_none() && spec.country.is_none()).map(|region| region.zone);
+            let zone = region
+                .filter(|_| spec.grid_zone.is_none() && spec.country.is_none())
+                .map(|region| region.zone);
             [own, spec.grid_zone.as_deref(), spec.country.as_deref(), detected, zone]
         }
     };

@@ -34,7 +34,8 @@ pub(super) fn expected(series: &Series, time: Timestamp, forecast: &OnceCell<For
         return last_value(series, index).map(|(_, value)| value);
     }
     let last = last_value(series, index)?;
-    let Forecast { last, pattern, deviation, persistence } = forecast.get_or_init(|| Forecast::fit(series, last));
+    let Forecast { last, pattern, deviation, persistence } =
+        forecast.get_or_init(|| Forecast::fit(series, last));
     let hours = ((index - last).saturating_mul(series.step_ms()) / HOUR_MS) as usize;
     // `powf` may differ between machines.
     let left = (0..hours.min(24 * DAYS as usize)).fold(*deviation, |deviation, _| deviation * persistence);
@@ -55,7 +56,12 @@ impl Forecast {
             (product + later * earlier, square + earlier * earlier)
         });
         let fitted = if square > 1e-18 { f64::max(product / square, 0.0).sqrt() } else { 1.0 };
-        Self { last, pattern, deviation: value - pattern[0], persistence: fitted.clamp(PERSISTENCE.0, PERSISTENCE.1) }
+        Self {
+            last,
+            pattern,
+            deviation: value - pattern[0],
+            persistence: fitted.clamp(PERSISTENCE.0, PERSISTENCE.1),
+        }
     }
 }
 
@@ -84,7 +90,11 @@ mod tests {
     use super::*;
 
     fn hourly(values: impl Iterator<Item = f64>) -> Series {
-        Series { start: Timestamp::UNIX_EPOCH, step: Span::from_secs(3600), values: values.map(Some).collect() }
+        Series {
+            start: Timestamp::UNIX_EPOCH,
+            step: Span::from_secs(3600),
+            values: values.map(Some).collect(),
+        }
     }
 
     fn after(series: &Series, hours: i64) -> Option<f64> {
@@ -99,7 +109,8 @@ mod tests {
 
     #[test]
     fn a_deviation_fades_as_fast_as_those_of_the_last_week() {
-        let with = |high: fn(i32) -> bool| hourly((0..=8 * 24).map(|hour| if high(hour) { 200.0 } else { 100.0 }));
+        let with =
+            |high: fn(i32) -> bool| hourly((0..=8 * 24).map(|hour| if high(hour) { 200.0 } else { 100.0 }));
         let (spikes, calm) = (with(|hour| hour % 32 == 0), with(|hour| hour > 7 * 24));
         assert!(after(&spikes, 3).unwrap() < 120.0 && after(&calm, 3).unwrap() > 180.0);
     }

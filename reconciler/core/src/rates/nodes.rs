@@ -68,13 +68,18 @@ impl<'a> ClusterRates<'a> {
         let spec = &self.cluster.spec;
         let model = |idle, max| Power::Model(PowerModel::new(idle, max));
         let per_vcpu = |node, cluster| {
-            typed(node, cluster, is_declared).map(|rate: Rate<'a, EnergyRate>| rate.map(|one| Power::PerVcpu(one.0)))
+            typed(node, cluster, is_declared)
+                .map(|rate: Rate<'a, EnergyRate>| rate.map(|one| Power::PerVcpu(one.0)))
         };
-        let of_cluster = || spec.power.map(|own| Rate::known(model(own.idle_watts, own.max_watts), Source::Cluster));
-        let typed = per_vcpu(node.energy, None).or_else(of_cluster).or_else(|| per_vcpu(None, spec.defaults.energy));
+        let of_cluster =
+            || spec.power.map(|own| Rate::known(model(own.idle_watts, own.max_watts), Source::Cluster));
+        let typed =
+            per_vcpu(node.energy, None).or_else(of_cluster).or_else(|| per_vcpu(None, spec.defaults.energy));
         typed.unwrap_or_else(|| {
             let default = Rate::of_fleet(self.fleet.defaults.energy.0, FleetDefaults::default().energy.0);
-            let listed = self.machine(node, is_declared).map(|rate| rate.map(|one| model(one.idle_watts, one.max_watts)));
+            let listed = self
+                .machine(node, is_declared)
+                .map(|rate| rate.map(|one| model(one.idle_watts, one.max_watts)));
             let rate = better(listed, default.map(Power::PerVcpu));
             // A country is all that the catalog asks of machines of one's own.
             let is_enough = spec.country.is_some() && matches!(rate.source, Source::Size(_));
@@ -95,7 +100,8 @@ impl<'a> ClusterRates<'a> {
         let is_believed = is_declared || !self.cluster.spec.limits.ignore_rates;
         let name = node.labels.get(INSTANCE_TYPE).filter(|_| is_believed).map(String::as_str);
         let (size, is_spot) = (&node.allocatable, is_believed && node.is_spot());
-        let machine = Catalog::of(edition).machine(name, self.provider_region(), is_spot, size.cpu, size.memory);
+        let machine =
+            Catalog::of(edition).machine(name, self.provider_region(), is_spot, size.cpu, size.memory);
         Some(match machine.basis {
             Basis::Type => Rate::new(machine, Source::Catalog(edition), Trust::Estimate),
             Basis::SizeAtProvider => Rate::new(machine, Source::Size(edition), Trust::Estimate),
@@ -105,7 +111,8 @@ impl<'a> ClusterRates<'a> {
 
     fn measured(&self, node: &Node) -> Option<Rate<'a>> {
         let prices = self.measured_prices()?;
-        let price = *prices.nodes.get(&node.name)? as f64 / 1e6 * self.fleet.exchange_rate(&prices.currency)?;
+        let price =
+            *prices.nodes.get(&node.name)? as f64 / 1e6 * self.fleet.exchange_rate(&prices.currency)?;
         Some(Rate::new(price, Source::Measured(prices.time), self.measured_trust()?))
     }
 
@@ -147,5 +154,7 @@ fn typed<'a, T>(node: Option<T>, cluster: Option<T>, is_declared: bool) -> Optio
 
 /// Returns the catalog's value, unless that is a guess and a user has typed the fleet's default.
 fn better<'a, T>(listed: Option<Rate<'a, T>>, default: Rate<'a, T>) -> Rate<'a, T> {
-    listed.filter(|listed| listed.trust == Trust::Estimate || default.trust == Trust::Guess).unwrap_or(default)
+    listed
+        .filter(|listed| listed.trust == Trust::Estimate || default.trust == Trust::Guess)
+        .unwrap_or(default)
 }

@@ -65,7 +65,9 @@ impl<'a> Track<'a> {
         let said = self.said.iter().find_map(|said| said.at(now, time));
         let fed = || self.fed(now, time).filter(|_| typed.is_none());
         match said {
-            Some(stale) if stale.trust == Trust::Stale => fed().filter(|fed| fed.trust == Trust::Known).or(said),
+            Some(stale) if stale.trust == Trust::Stale => {
+                fed().filter(|fed| fed.trust == Trust::Known).or(said)
+            }
             Some(_) => said,
             None => typed.or_else(fed),
         }
@@ -87,12 +89,17 @@ impl<'a> Track<'a> {
             Values::Series(series) => Some(series),
             Values::Plain(_) => None,
         });
-        for series in said.chain(self.feed.map(|(feed, _)| &feed.series)).filter(|series| now < series.end()) {
+        for series in said.chain(self.feed.map(|(feed, _)| &feed.series)).filter(|series| now < series.end())
+        {
             let next = (series.index(now) + 1).max(0);
-            steps.extend((next..).map(|index| series.begin(index)).take(STEPS_MAX).take_while(|at| *at < until));
+            steps.extend(
+                (next..).map(|index| series.begin(index)).take(STEPS_MAX).take_while(|at| *at < until),
+            );
         }
         let specs = self.said.iter().map(|said| said.document.spec);
-        steps.extend(specs.flat_map(|spec| spec.valid_until.into_iter().chain([spec.time])).filter(|at| *at > now));
+        steps.extend(
+            specs.flat_map(|spec| spec.valid_until.into_iter().chain([spec.time])).filter(|at| *at > now),
+        );
         steps
     }
 

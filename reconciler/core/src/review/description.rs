@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use qonnect_schema::documents::fleet::Branches;
 use qonnect_schema::documents::placement::ComponentPlacement;
-use qonnect_schema::layout;
+use qonnect_schema::{layout, money};
 
 use crate::decision::{ChangeKind, Draft, PlacementChange, words};
 use crate::moves::Transition;
@@ -38,7 +38,9 @@ pub fn description(draft: &Draft, report: &Report, branches: &Branches) -> Strin
         text.push_str(&format!("| render {} anew | the new revision changes it |\n", rendered(draft)));
     }
     match draft.hides_figures {
-        true => text.push_str("\nScores and totals are left out, because the licence of a feed is not open.\n"),
+        true => {
+            text.push_str("\nScores and totals are left out, because the licence of a feed is not open.\n")
+        }
         false => text.push_str(&totals(report)),
     }
     text.push_str(&affected_clusters(draft));
@@ -102,10 +104,11 @@ fn totals(report: &Report) -> String {
     let row = |name: &str, unit: &str, before: f64, after: f64| {
         format!("| {name} | {before:.3} {unit} | {after:.3} {unit} |\n")
     };
-    ["\n| | now | as planned |\n|---|---|---|\n".into()]
+    let unit = money::Unit::of([before.cost, after.cost], report.currency.as_deref());
+    ["\n| estimate | now | as planned |\n|---|---|---|\n".into()]
         .into_iter()
         .chain([
-            row("cost", "per hour", before.cost, after.cost),
+            format!("| cost | {} | {} |\n", unit.show(before.cost), unit.show(after.cost)),
             row("energy", "kWh per hour", before.energy, after.energy),
             row("carbon", "gCO2e per hour", before.carbon, after.carbon),
             row("latency of all dependencies", "ms", before.latency, after.latency),

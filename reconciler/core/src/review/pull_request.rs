@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use qonnect_schema::ComponentRef;
 use qonnect_schema::documents::fleet::Branches;
 use qonnect_schema::documents::placement::Binding;
+use qonnect_schema::{ComponentRef, money};
 use similar::TextDiff;
 
 use super::changes_id::is_rendered;
@@ -37,7 +37,7 @@ pub fn pull_request_body(
 ) -> String {
     let mut text = description(draft, report, branches);
     if !draft.hides_figures {
-        text.push_str(&constraints(bindings));
+        text.push_str(&constraints(bindings, report.currency.as_deref()));
     }
     if text.chars().count() > CHARS_MAX {
         text = text.chars().take(CHARS_MAX).collect();
@@ -50,14 +50,16 @@ pub fn pull_request_body(
 }
 
 /// Returns a table of the constraints and what each costs.
-fn constraints(bindings: &Bindings) -> String {
+fn constraints(bindings: &Bindings, currency: Option<&str>) -> String {
+    let unit = money::Unit::of(bindings.values().flatten().map(|binding| binding.cost_per_hour), currency);
     let rows = bindings.iter().flat_map(|(component, binding)| {
         binding.iter().map(move |Binding { filter, cluster, cost_per_hour, .. }| {
             let filter = format!("{filter:?}").to_lowercase();
             format!(
-                "| {} | {filter} | {} | {cost_per_hour:.4} |\n",
+                "| {} | {filter} | {} | {} |\n",
                 table_cell(&component.to_string()),
-                table_cell(cluster)
+                table_cell(cluster),
+                unit.show(*cost_per_hour)
             )
         })
     });
@@ -65,7 +67,7 @@ fn constraints(bindings: &Bindings) -> String {
     match rows.is_empty() {
         true => rows,
         false => format!(
-            "\n| component | constraint | excludes cluster | which would save per hour |\n|---|---|---|---|\n{rows}"
+            "\n| component | constraint | excludes cluster | estimated saving there |\n|---|---|---|---|\n{rows}"
         ),
     }
 }

@@ -122,7 +122,9 @@ fn spot_label(machine_type: Option<&str>) -> (&'static str, &'static str) {
         Some(name) if name.contains('-') => "cloud.google.com/",
         _ => "qonnect.io/",
     };
-    SPOT.into_iter().find(|(key, _)| key.starts_with(domain)).expect("each provider has a label for spot nodes")
+    SPOT.into_iter()
+        .find(|(key, _)| key.starts_with(domain))
+        .expect("each provider has a label for spot nodes")
 }
 
 /// Queues unschedulable pods and all DaemonSets again, after a node was added, changed or removed.

@@ -38,7 +38,8 @@ pub(crate) struct Args {
 const EXAMPLE_CLUSTER: &str = "clusters/edge-1.yaml";
 
 /// The end of the first cluster's document. It is a comment, because an example number would hide that of the catalog.
-const OWN_MACHINES: &str = "  # A cluster of AWS, Google or Azure needs no rates. For other machines, write what you know:
+const OWN_MACHINES: &str =
+    "  # A cluster of AWS, Google or Azure needs no rates. For other machines, write what you know:
   # country: DE
   # power: {idleWatts: 3, maxWatts: 7} # of each node
   # pue: 1 # more than 1 with cooling
@@ -143,7 +144,8 @@ mod tests {
         run(Args { folder: folder.path().into(), cluster: None, tier: None }).unwrap();
         let file = folder.path().join(EXAMPLE_CLUSTER);
         let text = fs::read_to_string(&file).unwrap();
-        let fields: String = OWN_MACHINES.lines().skip(1).map(|line| line.replacen("# ", "", 1) + "\n").collect();
+        let fields: String =
+            OWN_MACHINES.lines().skip(1).map(|line| line.replacen("# ", "", 1) + "\n").collect();
         fs::write(&file, text.replace(OWN_MACHINES, &fields)).unwrap();
 
         let checked = validate::repository(&files::tree(folder.path()).unwrap(), "", Timestamp::UNIX_EPOCH);

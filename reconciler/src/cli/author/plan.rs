@@ -104,7 +104,9 @@ pub(crate) fn run(args: Args) -> Status {
         let used = placement::rates(&revision, &snapshot);
         output::print(&match args.output {
             Output::Text => rates::text(&used, snapshot.now, output::terminal_width()),
-            Output::Json => output::document(output::Format::Json, &List { index: snapshot.index, items: used })?,
+            Output::Json => {
+                output::document(output::Format::Json, &List { index: snapshot.index, items: used })?
+            }
             Output::Markdown => rates::markdown(&used, snapshot.now),
         })?;
         return Ok(ExitCode::SUCCESS);

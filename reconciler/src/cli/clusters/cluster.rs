@@ -165,7 +165,8 @@ pub(crate) fn document(name: &str, tier: &str, place: &Place) -> anyhow::Result<
 /// Returns whether a text has the form that `country` of a `Cluster` allows.
 fn is_country(code: &str) -> bool {
     let (country, part) = code.split_once('-').map_or((code, None), |(country, part)| (country, Some(part)));
-    let is_part = |part: &str| (1..=3).contains(&part.len()) && part.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    let is_part =
+        |part: &str| (1..=3).contains(&part.len()) && part.bytes().all(|byte| byte.is_ascii_alphanumeric());
     country.len() == 2 && country.bytes().all(|byte| byte.is_ascii_uppercase()) && part.is_none_or(is_part)
 }
 
@@ -195,7 +196,8 @@ mod tests {
     #[test]
     fn a_new_cluster_gets_a_country_only_as_a_code() {
         let country = |code: &str| {
-            let text = document("home", "edge", &Place { country: Some(code.into()), ..Place::default() }).ok()?;
+            let text =
+                document("home", "edge", &Place { country: Some(code.into()), ..Place::default() }).ok()?;
             yaml::from_str::<Cluster>(&text).unwrap().spec.country
         };
         assert_eq!(country("NO").as_deref(), Some("NO"));

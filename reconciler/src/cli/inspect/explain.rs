@@ -31,7 +31,8 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
         Some((application, component)) => (application, Some(component)),
         None => (args.name.as_str(), None),
     };
-    let mut explained = args.connection.run(async |client| Ok(client.explain_in_money(application).await?))?;
+    let mut explained =
+        args.connection.run(async |client| Ok(client.explain_in_money(application).await?))?;
     if let Some(wanted) = component {
         decisions::component(&explained.placement, wanted)?;
         explained.placement.spec.components.retain(|name, _| name == wanted);

@@ -77,7 +77,8 @@ fn explain_component(
             placement.others.iter().map(|other| candidate(other, own, strategy).to_vec()).collect();
         let _ = write!(text, "\n{}", table(&["CLUSTER", "SCORE", "WORSE BY", "REASON"], &rows, width));
     }
-    let scores = placement.score.iter().chain(placement.others.iter().filter_map(|other| other.score.as_ref()));
+    let scores =
+        placement.score.iter().chain(placement.others.iter().filter_map(|other| other.score.as_ref()));
     if scores.flat_map(|score| &score.terms).any(|term| term.name == UNCERTAIN && term.value != 0) {
         let _ = writeln!(
             text,
@@ -192,7 +193,8 @@ fn tradeoff(tradeoff: &Tradeoff, currency: Option<&str>) -> String {
         .into_iter()
         .filter_map(|(price, of)| Some(format!("{} to save {of}", money::amount(price?, currency))))
         .collect();
-    let text = format!("the weights of {} pay up to {}", name_first(&tradeoff.applications), prices.join(" and "));
+    let text =
+        format!("the weights of {} pay up to {}", name_first(&tradeoff.applications), prices.join(" and "));
     if tradeoff.advice.is_empty() { text } else { format!("{text}; {}", tradeoff.advice) }
 }
 
@@ -214,7 +216,8 @@ pub(crate) fn markdown(report: &Report) -> String {
     let mut text = format!("### Placement: {}\n", headline(report));
     let changed: Vec<_> = changed(report).map(|line| cells(line).to_vec()).collect();
     if !changed.is_empty() {
-        let _ = write!(text, "\n{}", markdown_table(&["Change", "Component", "From", "To", "Reason"], &changed));
+        let _ =
+            write!(text, "\n{}", markdown_table(&["Change", "Component", "From", "To", "Reason"], &changed));
     }
     let totals = totals(report).map(|row| row.to_vec());
     let _ = write!(text, "\n{}", markdown_table(&["Estimate", "Before", "After", "Change"], &totals));

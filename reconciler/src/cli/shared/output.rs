@@ -35,7 +35,8 @@ pub(crate) fn table(header: &[&str], rows: &[Vec<String>], width: Option<u16>) -
 pub(crate) fn markdown_table(header: &[&str], rows: &[Vec<String>]) -> String {
     let mut text = format!("| {} |\n|{}\n", header.join(" | "), " --- |".repeat(header.len()));
     for row in rows {
-        let cells: Vec<_> = row.iter().map(|cell| cell.replace('|', "\\|").replace(['\n', '\r'], " ")).collect();
+        let cells: Vec<_> =
+            row.iter().map(|cell| cell.replace('|', "\\|").replace(['\n', '\r'], " ")).collect();
         text.push_str(&format!("| {} |\n", cells.join(" | ")));
     }
     text

@@ -12,7 +12,8 @@ use crate::demo::{self, Options};
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The demo serves a Git repository, and starts three leads and nine agents with simulated clusters.
-Step by step it places an application, moves it, and stops a cluster and the leader.
+Step by step it places an application, moves it, stops a cluster and the leader, and follows
+a day of a generated carbon curve.
 It needs `git`, and `qonnect-agent` in the folder of this program.
 
 Examples:

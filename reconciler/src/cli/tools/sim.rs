@@ -15,22 +15,22 @@ The API servers listen on loopback, and stop with Ctrl-C. Their pods do not run 
 Examples:
   # Simulate the clusters of a repository, and look into one of them
   qonnect sim --repository example-repo --out /tmp/fleet --control 7482
-  kubectl --kubeconfig /tmp/fleet/edge-energy.kubeconfig get nodes
+  kubectl --kubeconfig /tmp/fleet/shop-berlin.kubeconfig get nodes
 
   # Simulate two clusters without a repository
   qonnect sim --cluster edge-1:cpu=2,memory=4Gi --cluster cloud-1 --out /tmp/fleet
 
   # Stop a cluster, and start it again
-  curl -X POST 'http://127.0.0.1:7482/sim/kill?cluster=edge-energy'
-  curl -X POST 'http://127.0.0.1:7482/sim/resume?cluster=edge-energy'
+  curl -X POST 'http://127.0.0.1:7482/sim/kill?cluster=shop-berlin'
+  curl -X POST 'http://127.0.0.1:7482/sim/resume?cluster=shop-berlin'
 
 The commands of the control port are pause, resume, kill and fill (with &share=0.5, for example).")]
 pub(crate) struct Args {
     /// Repository whose clusters to simulate
     #[arg(long, value_name = "DIR")]
     repository: Option<PathBuf>,
-    /// Cluster to simulate, with its region, its number of nodes, and the cpu, memory, storage, pods, energy, price and
-    /// bandwidth of each node; repeatable
+    /// Cluster to simulate, with its region, its number of nodes, and the type, spot, cpu, memory, storage, pods, energy,
+    /// price and bandwidth of each node; repeatable
     #[arg(long, value_name = "NAME[:KEY=VALUE,...]")]
     cluster: Vec<ClusterConfig>,
     /// Folder for the kubeconfigs, one NAME.kubeconfig for each cluster

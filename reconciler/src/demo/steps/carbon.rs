@@ -42,15 +42,20 @@ pub(super) async fn follow_day(demo: &mut Environment) -> anyhow::Result<Vec<Mea
     let choice = runner_up(demo, COMPONENT, "carbon").await?;
     let (from, next) = (choice.cluster, choice.next);
     let clusters = demo.client.list::<ClusterView>().await?.items;
-    let region_of = |name: &str| clusters.iter().find(|view| view.name == name).and_then(|view| view.region.clone());
+    let region_of =
+        |name: &str| clusters.iter().find(|view| view.name == name).and_then(|view| view.region.clone());
     let region = region_of(&next).filter(|region| region_of(&from).as_ref() != Some(region));
     let Some(region) = region else {
         terminal::line(&format!("left out: {next} has no region of its own"));
         return Ok(Vec::new());
     };
     let even = rate(demo, &next, RateKind::GridIntensity).await?.value / choice.ratio;
-    terminal::line(&format!("{COMPONENT} runs on {from}; {next} emits less while its grid is below {even:.0} g/kWh"));
-    terminal::line(&format!("the curve of {region} is generated, not measured; a second stands for two hours"));
+    terminal::line(&format!(
+        "{COMPONENT} runs on {from}; {next} emits less while its grid is below {even:.0} g/kWh"
+    ));
+    terminal::line(&format!(
+        "the curve of {region} is generated, not measured; a second stands for two hours"
+    ));
 
     // Commits have whole seconds, and the signal should not be younger than its commit.
     let start = Timestamp::from_second(Timestamp::now().as_second())?;
@@ -63,7 +68,8 @@ pub(super) async fn follow_day(demo: &mut Environment) -> anyhow::Result<Vec<Mea
     for (index, share) in CURVE.into_iter().enumerate() {
         // Looks late in each value, when the leads have had time to react to it.
         let look = begin(index) + SignedDuration::from_millis(800);
-        tokio::time::sleep(Duration::try_from(look.duration_since(Timestamp::now())).unwrap_or_default()).await;
+        tokio::time::sleep(Duration::try_from(look.duration_since(Timestamp::now())).unwrap_or_default())
+            .await;
         let placements = clusters_of(&demo.client.list::<PlacementView>().await?);
         let cluster = placements.get(COMPONENT).cloned().flatten().context("the component has no cluster")?;
         ensure!(cluster == from || Timestamp::now() >= begin(WIND), "{COMPONENT} moved before the wind rose");
@@ -73,7 +79,11 @@ pub(super) async fn follow_day(demo: &mut Environment) -> anyhow::Result<Vec<Mea
             _ => "",
         };
         let bar = "█".repeat((share * BAR) as usize);
-        terminal::line(&format!("{:02}:00 {:>4.0} g/kWh {bar:<28} on {cluster}{remark}", 2 * index, share * even));
+        terminal::line(&format!(
+            "{:02}:00 {:>4.0} g/kWh {bar:<28} on {cluster}{remark}",
+            2 * index,
+            share * even
+        ));
     }
     let to = moved_from(demo, COMPONENT, &from).await?;
     ensure!(to == next, "{COMPONENT} moved to {to}, not to {next}");
@@ -82,7 +92,9 @@ pub(super) async fn follow_day(demo: &mut Environment) -> anyhow::Result<Vec<Mea
     let push = demo.clone.push("Remove the generated carbon curve").await?;
     let back = moved_from(demo, COMPONENT, &to).await?;
     settled(demo).await?;
-    terminal::line(&format!("without the curve the yearly mean counts again, and {COMPONENT} moved back to {back}"));
+    terminal::line(&format!(
+        "without the curve the yearly mean counts again, and {COMPONENT} moved back to {back}"
+    ));
     Ok(vec![judged, Measured::new("curve removed → moved back", push.started.elapsed())])
 }
 
@@ -90,8 +102,10 @@ pub(super) async fn follow_day(demo: &mut Environment) -> anyhow::Result<Vec<Mea
 fn signals(region: &str, start: Timestamp, even: f64) -> anyhow::Result<String> {
     // The wind outlasts the day, so that the move also happens on a slow machine.
     let night = std::iter::repeat_n(CURVE[CURVE.len() - 1], TIMEOUT.as_secs() as usize);
-    let values: Vec<f64> = CURVE.into_iter().chain(night).map(|share| (share * even * 10.0).round() / 10.0).collect();
-    let series = json!({"rate": "gridIntensity", "for": region, "start": start, "step": "1s", "values": values});
+    let values: Vec<f64> =
+        CURVE.into_iter().chain(night).map(|share| (share * even * 10.0).round() / 10.0).collect();
+    let series =
+        json!({"rate": "gridIntensity", "for": region, "start": start, "step": "1s", "values": values});
     Ok(yaml::to_string(&json!({
         "apiVersion": "qonnect.io/v1alpha1",
         "kind": "Signals",

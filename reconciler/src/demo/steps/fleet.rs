@@ -29,7 +29,10 @@ pub(super) async fn raise_price(demo: &mut Environment) -> anyhow::Result<Vec<Me
     );
     demo.clone.write(SIGNALS, document.as_bytes())?;
     let push = demo.clone.push(&format!("Raise the price of nodes on {from} to {price} per hour")).await?;
-    terminal::line(&format!("the price of a node on {from} rose from {:.3} to {price:.3} {}", old.value, old.unit));
+    terminal::line(&format!(
+        "the price of a node on {from} rose from {:.3} to {price:.3} {}",
+        old.value, old.unit
+    ));
     let to = moved_from(demo, COMPONENT, &from).await?;
     let moved = Measured::new("price → moved, make before break", push.started.elapsed());
     terminal::line(&format!("{COMPONENT} moved from {from} to {to}"));

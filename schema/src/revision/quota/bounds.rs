@@ -63,9 +63,9 @@ pub fn unbounded(
     for (name, manifests) in manifests {
         let component = application.spec.components.iter().find(|component| component.name == *name);
         let undeclared = component.and_then(|component| {
-            possible(application, component, clusters).into_iter().find(|cluster| {
-                cluster.spec.nodes.is_empty() && cluster.spec.growth.is_none()
-            })
+            possible(application, component, clusters)
+                .into_iter()
+                .find(|cluster| cluster.spec.nodes.is_empty() && cluster.spec.growth.is_none())
         });
         for Manifest { object, .. } in manifests {
             let Some(id) = ObjectId::of(object) else { continue };
@@ -121,7 +121,9 @@ pub(super) fn daemons(template: &Value, clusters: &[&Cluster], copies: u64) -> u
         let pools = cluster.spec.growth.as_ref().map(|growth| growth.nodes.as_slice()).unwrap_or_default();
         // The `count` of a pool includes the nodes that it has already.
         let is_in_pool = |node: &DeclaredNode| {
-            pools.iter().any(|pool| pool.labels.iter().all(|(key, value)| node.labels.get(key) == Some(value)))
+            pools
+                .iter()
+                .any(|pool| pool.labels.iter().all(|(key, value)| node.labels.get(key) == Some(value)))
         };
         let count = |node: &DeclaredNode| if may_run(node) { u64::from(node.count) } else { 0 };
         let declared: u64 = cluster.spec.nodes.iter().map(count).sum();
@@ -170,14 +172,17 @@ fn starts_pods(id: &ObjectId, object: &Value, tenant: &Tenant) -> bool {
             .is_some_and(|name| name == QONNECT || tenant.spec.service_account_name.as_deref() == Some(name))
     };
     match (id.group.as_str(), id.kind.as_str()) {
-        ("rbac.authorization.k8s.io", "Role" | "ClusterRole") => items(&object["rules"]).any(writes_workloads),
+        ("rbac.authorization.k8s.io", "Role" | "ClusterRole") => {
+            items(&object["rules"]).any(writes_workloads)
+        }
         // The rules of a ClusterRole are not in the repository.
         ("rbac.authorization.k8s.io", "RoleBinding" | "ClusterRoleBinding") => {
             object["roleRef"]["kind"] == "ClusterRole" && object["roleRef"]["name"] != "view"
         }
         ("", "Secret") => is_writer(&object["metadata"]["annotations"]["kubernetes.io/service-account.name"]),
         _ => kinds::pod_template(object).is_some_and(|template| {
-            is_writer(&template["spec"]["serviceAccountName"]) || is_writer(&template["spec"]["serviceAccount"])
+            is_writer(&template["spec"]["serviceAccountName"])
+                || is_writer(&template["spec"]["serviceAccount"])
         }),
     }
 }
@@ -188,7 +193,9 @@ fn writes_workloads(rule: &Value) -> bool {
         names.any(|name| matches!(name, "*" | "*/scale") || wanted.contains(&name))
     };
     has("verbs", &["create", "patch", "update"])
-        && STARTS_PODS.iter().any(|&(group, resources)| has("apiGroups", &[group]) && has("resources", resources))
+        && STARTS_PODS
+            .iter()
+            .any(|&(group, resources)| has("apiGroups", &[group]) && has("resources", resources))
 }
 
 #[cfg(test)]

@@ -31,7 +31,8 @@ fn a_quota_counts_the_nodes_of_a_daemon_set_and_the_runs_of_a_cron_job() {
     let nodes = "  region: de\n  nodes: [{name: a, count: 7, cpu: 1, memory: 1Gi}, \
                  {name: b, count: 5, cpu: 1, memory: 1Gi, labels: {os: windows}}]";
     let growth = format!("{nodes}\n  growth: {{nodes: [{{name: p, count: 20, cpu: 1, memory: 1Gi}}]}}");
-    let daemons = |nodes: &str| with("{pods: 1}", DAEMON_SET).replace("clusters/north.yaml", "  region: de", nodes);
+    let daemons =
+        |nodes: &str| with("{pods: 1}", DAEMON_SET).replace("clusters/north.yaml", "  region: de", nodes);
     for (repository, pods) in [
         (daemons(nodes), " 8 pods"),
         (daemons(&growth), " 21 pods"),
@@ -47,9 +48,14 @@ fn a_quota_counts_the_nodes_of_a_daemon_set_and_the_runs_of_a_cron_job() {
 
 #[test]
 fn a_tenant_with_a_quota_may_bring_nothing_whose_pods_have_no_bound() {
-    let role = |verb: &str| rbac("Role", &format!("rules: [{{apiGroups: [batch], resources: [jobs], verbs: [{verb}]}}]"));
+    let role = |verb: &str| {
+        rbac("Role", &format!("rules: [{{apiGroups: [batch], resources: [jobs], verbs: [{verb}]}}]"))
+    };
     let binding = |name: &str| {
-        rbac("RoleBinding", &format!("roleRef: {{apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {name}}}"))
+        rbac(
+            "RoleBinding",
+            &format!("roleRef: {{apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {name}}}"),
+        )
     };
     let as_writer = cron_job("concurrencyPolicy: Forbid, ", "")
         .replace("restartPolicy", "serviceAccountName: qonnect, restartPolicy");

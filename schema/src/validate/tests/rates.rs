@@ -18,7 +18,8 @@ fn series(rate: &str, name: &str, step: &str, values: &str) -> String {
 }
 
 fn grids(regions: &[&str]) -> String {
-    let entries: Vec<String> = regions.iter().map(|name| format!("{{region: {name}, gramsPerKwh: 9}}")).collect();
+    let entries: Vec<String> =
+        regions.iter().map(|name| format!("{{region: {name}, gramsPerKwh: 9}}")).collect();
     format!("gridIntensity: [{}]", entries.join(", "))
 }
 
@@ -67,7 +68,11 @@ fn wrong_settings_of_the_fleet_say_what_to_write() {
     for (fleet, start, words) in [
         ("catalog: {edition: 2026-12, currency: EUR}", "Error /spec/catalog", "`perDollar`"),
         ("catalog: {edition: 2026-12}, currency: EUR", "Error /spec/catalog", "`perDollar`"),
-        ("catalog: {edition: 2026-12, currency: USD}, currency: EUR", "Error /spec/catalog/currency", "`EUR`"),
+        (
+            "catalog: {edition: 2026-12, currency: USD}, currency: EUR",
+            "Error /spec/catalog/currency",
+            "`EUR`",
+        ),
         ("catalog: {edition: 2026-12, perDollar: 0.9}", "Warning /spec/catalog/perDollar", "`currency`"),
         ("catalog: {edition: 2026-12, currency: usd}", "Error /spec/catalog/currency", "write `USD`"),
         ("catalog: {edition: 2027-12}", "Error /spec/catalog/edition", "upgrade"),

@@ -132,6 +132,7 @@ impl Lead {
                 changes: Vec::new(),
                 completes: None,
                 renders: false,
+                hides_figures: false,
             };
             fence.submit(draft, effects);
         });

@@ -4,6 +4,7 @@ imagePullSecrets: [{name: registry}]
 config:
   repository: {url: https://github.com/example/fleet.git, poll: 1m}
   forge: {github: {app: {id: 1234, keyFile: /etc/qonnect-secrets/github/app.pem}}}
+feeds: [{provider: energyCharts}, {provider: electricityMaps, secretName: qonnect-maps, zones: [DE]}]
 extraSecrets: [github, example.org]
 tls:
   hosts: [leads.example.org, 192.0.2.1, "2001:db8::1"]

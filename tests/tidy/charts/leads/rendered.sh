@@ -31,5 +31,8 @@ lacks authority qonnect-tls
 has full 'duration: 8760h'
 has full "folder: /var/lib/qonnect-backups/\${name}"
 has full 'claimName: "qonnect-backups"'
+lacks plain feeds
+has full 'tokenFile: /etc/qonnect-secrets/feed-1/token'
+has full 'secretName: qonnect-maps,'
 # `helm upgrade --reuse-values` leaves out the values that the former chart did not have.
-has plain 'fsGroup: 65532' --set podSecurityContext=null,backups=null
+has plain 'fsGroup: 65532' --set podSecurityContext=null,backups=null,feeds=null

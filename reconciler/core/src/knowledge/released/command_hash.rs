@@ -75,6 +75,7 @@ impl Knowledge {
             Change::OpenEpoch { .. }
             | Change::Blocked { .. }
             | Change::SetClock { .. }
+            | Change::SkipTime { .. }
             | Change::Recover { .. }
             | Change::Event { .. } => {}
         }

@@ -10,5 +10,6 @@ pub(super) mod running;
 pub(super) mod sources;
 pub(super) mod survive;
 pub(super) mod totals;
+pub(super) mod tradeoff;
 pub(super) mod what_if;
 pub(super) mod world;

@@ -37,7 +37,9 @@ fn egress(revision: &Revision, snapshot: &SnapshotSpec) -> Vec<String> {
         let missing = || all.iter().filter(move |(_, rates)| matches!(rates[at].source, Source::Fleet));
         let default = missing().next()?.1[at].value;
         let clusters = name_first(missing().map(|(name, _)| name), NAMED_MAX);
-        Some(format!("the {what} of egress is unknown for {clusters}: the fleet's default of {default} {unit} counts"))
+        Some(format!(
+            "the {what} of egress is unknown for {clusters}: the fleet's default of {default} {unit} counts"
+        ))
     };
     [("price", "per GB"), ("energy", "kWh per GB")].into_iter().enumerate().filter_map(note).collect()
 }

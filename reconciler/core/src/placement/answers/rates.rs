@@ -47,7 +47,8 @@ impl Planner {
         let problem = &self.problem;
         let specs = || problem.names.values().map(|id| &problem.applications[*id].source.application.spec);
         let mut unknown = BTreeSet::new();
-        for objective in OBJECTIVES.into_iter().filter(|objective| specs().any(|spec| uses(spec, *objective))) {
+        for objective in OBJECTIVES.into_iter().filter(|objective| specs().any(|spec| uses(spec, *objective)))
+        {
             let (mut guessed, mut stale) = (RateKinds::default(), RateKinds::default());
             for cluster in problem.clusters.iter().filter(|cluster| !cluster.node_types.is_empty()) {
                 let told = cluster.doubts.unknown & objective.rates(cluster.electricity.is_some());
@@ -56,7 +57,11 @@ impl Planner {
             }
             for (kinds, is_stale) in [(guessed, false), (stale, true)] {
                 let rates = RateKind::ALL.into_iter().filter(|rate| kinds.has(*rate));
-                unknown.extend(rates.map(|rate| UnknownRate { objective: objective.definition().name, rate, is_stale }));
+                unknown.extend(rates.map(|rate| UnknownRate {
+                    objective: objective.definition().name,
+                    rate,
+                    is_stale,
+                }));
             }
         }
         unknown
@@ -69,14 +74,18 @@ pub(crate) fn describe_unknown(revision: &Revision, snapshot: &SnapshotSpec, nam
     let rows = rows(revision, snapshot, false);
     let gaps = sentences(rows.iter().filter(|row| row.is_unknown && row.counts_for(objective)));
     (!gaps.is_empty()).then(|| {
-        format!("`{name}` rests on guesses, which move nothing. {}. `qonnect get rates` lists all rates", gaps.join(". "))
+        format!(
+            "`{name}` rests on guesses, which move nothing. {}. `qonnect get rates` lists all rates",
+            gaps.join(". ")
+        )
     })
 }
 
 /// Returns a sentence for each kind of rate that is not known, as far as any application weighs or limits what rests on it.
 pub(super) fn notes(revision: &Revision, snapshot: &SnapshotSpec) -> Vec<String> {
     let specs = || revision.applications.values().map(|source| &source.application.spec);
-    let used: Vec<_> = OBJECTIVES.into_iter().filter(|objective| specs().any(|spec| uses(spec, *objective))).collect();
+    let used: Vec<_> =
+        OBJECTIVES.into_iter().filter(|objective| specs().any(|spec| uses(spec, *objective))).collect();
     let rows = rows(revision, snapshot, false);
     sentences(rows.iter().filter(|row| used.iter().any(|objective| row.counts_for(*objective))))
 }
@@ -152,7 +161,8 @@ impl<'a> Lister<'a> {
             rows.push(row);
         }
         if let Some(rate) = rates.electricity(now) {
-            let zone = self.cluster.spec.electricity.as_ref().and_then(|electricity| electricity.zone.clone());
+            let zone =
+                self.cluster.spec.electricity.as_ref().and_then(|electricity| electricity.zone.clone());
             let mut row = self.row(RateKind::Electricity, zone.unwrap_or_default(), rate, None);
             row.view.forecast = self.forecast(Varying::Electricity, |time| rates.electricity(time));
             rows.push(row);
@@ -163,7 +173,9 @@ impl<'a> Lister<'a> {
                 Power::PerVcpu(energy) => (None, energy * seen.node.allocatable.cpu.0 as f64),
             })
         };
-        for (seen, of) in self.groups(watts, |rate| [rate.value.0.unwrap_or(0.0).to_bits(), rate.value.1.to_bits()]) {
+        for (seen, of) in
+            self.groups(watts, |rate| [rate.value.0.unwrap_or(0.0).to_bits(), rate.value.1.to_bits()])
+        {
             let rate = watts(seen);
             let mut row = self.row(RateKind::Power, of, rate.map(|(_, max)| max), Some(seen));
             row.view.idle = rate.value.0;
@@ -217,7 +229,8 @@ impl<'a> Lister<'a> {
         }
         let named = groups.into_iter().map(|((machine, is_spot, ..), nodes)| {
             let names = name_first(nodes.iter().map(|seen| &seen.node.name), 1);
-            let machine: Vec<&str> = machine.map(String::as_str).into_iter().chain(is_spot.then_some("spot")).collect();
+            let machine: Vec<&str> =
+                machine.map(String::as_str).into_iter().chain(is_spot.then_some("spot")).collect();
             (nodes[0], if machine.is_empty() { names } else { format!("{} ({names})", machine.join(", ")) })
         });
         named.collect()

@@ -181,14 +181,16 @@ impl Report {
 /// Returns a note if the catalog is off although it could know the machines of the fleet.
 fn unused_catalog(revision: &Revision, snapshot: &SnapshotSpec) -> Option<String> {
     let is_type = |name: Option<&String>| name.is_some_and(|name| !NO_MACHINE_TYPES.contains(&name.as_str()));
-    let has_types = |cluster: &Cluster| {
-        match snapshot.clusters.get(cluster.name()).and_then(|state| state.nodes.as_ref()) {
-            Some(_) if cluster.spec.limits.ignore_rates => false,
-            Some(nodes) => nodes.iter().any(|node| is_type(node.labels.get(INSTANCE_TYPE))),
-            None => {
-                let mut nodes = cluster.spec.nodes.iter();
-                nodes.any(|node| is_type(node.machine_type.as_ref().or(node.labels.get(INSTANCE_TYPE))))
-            }
+    let has_types = |cluster: &Cluster| match snapshot
+        .clusters
+        .get(cluster.name())
+        .and_then(|state| state.nodes.as_ref())
+    {
+        Some(_) if cluster.spec.limits.ignore_rates => false,
+        Some(nodes) => nodes.iter().any(|node| is_type(node.labels.get(INSTANCE_TYPE))),
+        None => {
+            let mut nodes = cluster.spec.nodes.iter();
+            nodes.any(|node| is_type(node.machine_type.as_ref().or(node.labels.get(INSTANCE_TYPE))))
         }
     };
     (revision.fleet.catalog.is_none() && revision.clusters.values().any(has_types)).then(|| {

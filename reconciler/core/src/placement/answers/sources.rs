@@ -96,7 +96,9 @@ impl Sources<'_> {
             "egress" => egress(0),
             "network energy" => egress(1),
             "network carbon" => format!("{}; grid: {}", egress(1), each(&ends, |end| self.grid(end))),
-            UNCERTAIN_GAIN => "the part of the gain that rests on guesses or estimates, or will not last".into(),
+            UNCERTAIN_GAIN => {
+                "the part of the gain that rests on guesses or estimates, or will not last".into()
+            }
             _ if moves.price.is_none() && moves.payback.is_none() => "a fifth of its present score".into(),
             _ => "moves of the fleet".into(),
         }
@@ -107,7 +109,8 @@ impl Sources<'_> {
         let energy = || self.of_nodes(here, |node, is_declared| dated(&rates.power(node, is_declared)));
         match objective {
             Objective::Cost => {
-                let nodes = self.of_nodes(here, |node, is_declared| dated(&rates.price(node, is_declared, now)));
+                let nodes =
+                    self.of_nodes(here, |node, is_declared| dated(&rates.price(node, is_declared, now)));
                 let with = |electricity| format!("nodes: {nodes}; electricity: {}", dated(&electricity));
                 rates.electricity(now).map(with).unwrap_or(nodes)
             }
@@ -116,8 +119,14 @@ impl Sources<'_> {
                 format!("energy: {}; PUE: {}; grid: {}", energy(), dated(&rates.pue()), self.grid(here))
             }
             Objective::Performance => {
-                let bandwidth = self.of_nodes(here, |node, is_declared| dated(&rates.bandwidth(node, is_declared)));
-                let speed = self.revision.fleet.catalog.as_ref().map(|_| "; the catalog does not know how fast a vCPU is");
+                let bandwidth =
+                    self.of_nodes(here, |node, is_declared| dated(&rates.bandwidth(node, is_declared)));
+                let speed = self
+                    .revision
+                    .fleet
+                    .catalog
+                    .as_ref()
+                    .map(|_| "; the catalog does not know how fast a vCPU is");
                 format!("bandwidth: {bandwidth}{}", speed.unwrap_or_default())
             }
         }

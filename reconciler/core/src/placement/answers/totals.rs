@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use qonnect_schema::SnapshotSpec;
 use qonnect_schema::api::{Part, PerHour, Sample, TotalView};
+use qonnect_schema::documents::snapshot::ClusterStatus;
 use qonnect_schema::revision::Revision;
 
 use crate::knowledge::FirstPlaces;
@@ -31,10 +32,14 @@ pub fn totals(revision: &Revision, snapshot: &SnapshotSpec) -> Vec<TotalView> {
         }
     }
     let currency = || revision.fleet.currency().map(str::to_owned);
-    sums.into_iter().map(|((by, name), per_hour)| TotalView { by, name, per_hour, currency: currency() }).collect()
+    sums.into_iter()
+        .map(|((by, name), per_hour)| TotalView { by, name, per_hour, currency: currency() })
+        .collect()
 }
 
 /// Returns the sums of this moment by tier, and what they would be if each component still ran where it was first placed.
+///
+/// A component makes no difference while it could not have stayed, nor in an amount that rests on a guessed or stale rate.
 ///
 /// The second value holds the first places for the next sample: without the components that are gone, and with those that are new.
 pub fn sample(revision: &Revision, snapshot: &SnapshotSpec, first: &FirstPlaces) -> (Sample, FirstPlaces) {
@@ -52,10 +57,33 @@ pub fn sample(revision: &Revision, snapshot: &SnapshotSpec, first: &FirstPlaces)
     }
     let stayed = |id: ComponentId| {
         let place = next.get(&problem.application(id).name)?.get(&problem.spec(id).name)?;
-        problem.find_cluster(place)
+        let first = problem.find_cluster(place)?;
+        let cluster = &problem.clusters[first];
+        let spec = &cluster.document.spec;
+        let is_out = cluster.status == ClusterStatus::Lost
+            || cluster.maintenance.is_some()
+            || spec.drain
+            || spec.fenced;
+        if is_out { problem.components[id].home } else { Some(first) }
     };
     let mut unmoved = PerHour::default();
-    each(&problem, stayed).for_each(|(_, _, per_hour)| unmoved.add(&per_hour));
+    // Both yield the same components: those that have a cluster.
+    let pairs = each(&problem, |id| problem.components[id].home).zip(each(&problem, stayed));
+    for ((_, here, moved), (_, there, kept)) in pairs {
+        let compared = |objective: Objective| {
+            let is_sure = [here, there].into_iter().all(|end| {
+                let cluster = &problem.clusters[end];
+                (cluster.doubts.unsure() & objective.rates(cluster.electricity.is_some())).is_empty()
+            });
+            if is_sure { kept } else { moved }
+        };
+        unmoved.add(&PerHour {
+            placed: 1,
+            cost: compared(Objective::Cost).cost,
+            energy: compared(Objective::Energy).energy,
+            carbon: compared(Objective::Carbon).carbon,
+        });
+    }
     let sample = Sample { time: snapshot.now, tiers, unmoved: Some(unmoved) };
     (sample, next)
 }

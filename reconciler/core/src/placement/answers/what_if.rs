@@ -57,7 +57,9 @@ pub enum Error {
     Number { text: String, number: String },
     #[error("`{text}`: no {kind} is called `{name}`; there are {known}")]
     Unknown { text: String, kind: &'static str, name: String, known: String },
-    #[error("`{text}`: the catalog is in USD; add `,perDollar=NUMBER` with what one dollar costs in {currency}")]
+    #[error(
+        "`{text}`: the catalog is in USD; add `,perDollar=NUMBER` with what one dollar costs in {currency}"
+    )]
     Exchange { text: String, currency: String },
     #[error("`{0}`: only `,perDollar=NUMBER` with a number above zero may follow the edition")]
     PerDollar(String),
@@ -139,12 +141,19 @@ impl WhatIf {
                 let grid_intensity = regions.map(|region| GridIntensity { region, grams_per_kwh }).collect();
                 self.signal(SignalsSpec { grid_intensity, ..spec }, revision);
             }
-            What::Catalog(edition, per_dollar) => self.use_catalog(edition, per_dollar, &mut revision.fleet)?,
+            What::Catalog(edition, per_dollar) => {
+                self.use_catalog(edition, per_dollar, &mut revision.fleet)?
+            }
         }
         Ok(())
     }
 
-    fn use_catalog(&self, edition: Edition, per_dollar: Option<f64>, fleet: &mut FleetSpec) -> Result<(), Error> {
+    fn use_catalog(
+        &self,
+        edition: Edition,
+        per_dollar: Option<f64>,
+        fleet: &mut FleetSpec,
+    ) -> Result<(), Error> {
         let known = fleet.catalog.take().unwrap_or_default();
         fleet.catalog = Some(Catalog { edition, per_dollar: per_dollar.or(known.per_dollar), ..known });
         match fleet.currency().filter(|_| fleet.exchange_rate(DOLLAR).is_none()) {
@@ -174,7 +183,8 @@ impl WhatIf {
     fn grids(&self, revision: &Revision, snapshot: &SnapshotSpec) -> Result<BTreeSet<String>, Error> {
         let names = |cluster| rates::names(revision, snapshot, cluster, Varying::GridIntensity);
         let by_cluster: Vec<Vec<String>> = revision.clusters.values().map(names).collect();
-        let mut found = self.matching("region, grid zone or country", by_cluster.iter().flatten().cloned().collect())?;
+        let mut found =
+            self.matching("region, grid zone or country", by_cluster.iter().flatten().cloned().collect())?;
         let mut signalled: BTreeSet<&String> = BTreeSet::new();
         for signals in revision.signals.values() {
             signalled.extend(signals.spec.grid_intensity.iter().map(|grid| &grid.region));

@@ -195,7 +195,8 @@ impl PlannedCluster {
             }
         }
         if rates.looks_ahead() {
-            let types = first_of_types.iter().zip(&info.node_types).map(|(seen, nodes)| (&**seen, nodes.count));
+            let types =
+                first_of_types.iter().zip(&info.node_types).map(|(seen, nodes)| (&**seen, nodes.count));
             info.outlook = outlook(rates, &types.collect::<Vec<_>>());
         }
         if info.nodes.iter().any(|node| node.seen.is_added) {
@@ -241,7 +242,9 @@ impl PlannedCluster {
         for NodeType { count, allocatable, price, power, energy: _, bandwidth } in node_types {
             rates.extend([u64::from(*count), price.to_bits(), *bandwidth]);
             rates.extend(match power {
-                Power::Model(PowerModel { idle_watts, max_watts }) => [idle_watts.to_bits(), max_watts.to_bits()],
+                Power::Model(PowerModel { idle_watts, max_watts }) => {
+                    [idle_watts.to_bits(), max_watts.to_bits()]
+                }
                 Power::PerVcpu(energy) => [u64::MAX, energy.to_bits()],
             });
             rates.extend(allocatable);

@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use qonnect_schema::documents::fleet::FleetDefaults;
 use qonnect_schema::{Cluster, ClusterSpec, SnapshotSpec};
 
-use crate::rates::CurrentSignals;
 use crate::placement::ids::{ClusterId, Id, IdVec, SiteId};
+use crate::rates::CurrentSignals;
 
 /// Round trips in microseconds.
 ///

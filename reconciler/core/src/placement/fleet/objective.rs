@@ -305,7 +305,13 @@ impl Scales {
     ///
     /// `raw` has the values of the objectives for the component itself, and `exchanged` those for both ends of each dependency. `moving`
     /// is the price of a move, if the component runs; it counts if it `moves`, which has the uncertain part of its gain.
-    pub(crate) fn score(&self, raw: &Raw, exchanged: &[[Raw; 2]], moving: Option<i64>, moves: Option<i64>) -> Score {
+    pub(crate) fn score(
+        &self,
+        raw: &Raw,
+        exchanged: &[[Raw; 2]],
+        moving: Option<i64>,
+        moves: Option<i64>,
+    ) -> Score {
         let term = |name: &'static str, unit: &'static str, scale: f64, raw: &[f64]| Term {
             name: name.into(),
             raw: raw.iter().sum(),

@@ -73,7 +73,8 @@ pub(crate) fn outlook(rates: &ClusterRates<'_>, types: &[(&SeenNode, u32)]) -> V
     let fixed_price = rates.steps(&[Varying::Price]).is_empty().then(|| price(rates.now));
     let moment = |time: Timestamp| {
         let (mut doubts, price) = fixed_price.unwrap_or_else(|| price(time));
-        let electricity = rates.electricity(time).map_or(0.0, |rate| doubts.note(RateKind::Electricity, rate));
+        let electricity =
+            rates.electricity(time).map_or(0.0, |rate| doubts.note(RateKind::Electricity, rate));
         let intensity = doubts.note(RateKind::GridIntensity, rates.intensity(time));
         Moment { from: time.as_millisecond(), price, electricity, intensity, unsure: doubts.unsure() }
     };

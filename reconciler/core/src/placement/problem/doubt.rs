@@ -50,7 +50,8 @@ impl Problem {
             let present = home_cost.saturating_add(self.communication_at_home(id, home));
             guessed + ((MOVE_SHARE - share.unwrap_or(MOVE_SHARE)) * present as f64) as i64
         };
-        let estimated = if estimated.is_empty() { 0 } else { resting_on(unsure | estimated).min(to_a_fifth()) };
+        let estimated =
+            if estimated.is_empty() { 0 } else { resting_on(unsure | estimated).min(to_a_fifth()) };
         let gain = home_cost - cost;
         let passing = match is_steady || gain <= 0 {
             true => 0,
@@ -63,7 +64,13 @@ impl Problem {
     ///
     /// What counts is the largest sum of the expected gains from now on, before that sum falls to zero or a rate becomes unknown. It is
     /// spread over the horizon, like the other costs of a move.
-    fn passing(&self, id: ComponentId, gain: i64, ends: [(&Raw, &PlannedCluster); 2], weighted: RateKinds) -> i64 {
+    fn passing(
+        &self,
+        id: ComponentId,
+        gain: i64,
+        ends: [(&Raw, &PlannedCluster); 2],
+        weighted: RateKinds,
+    ) -> i64 {
         let (mut time, end) = (self.now, self.horizon());
         let [mut here, mut there] = ends.map(|(raw, cluster)| self.drift(id, raw, cluster));
         let (mut sum, mut best) = (0.0, 0.0f64);
@@ -124,11 +131,13 @@ impl Problem {
             return;
         }
         let mut limits = Limits::new(&info.source.application.spec.constraints);
-        let staying = || info.components.clone().map(|id| &self.components[id]).filter(|one| one.home_cost.is_some());
+        let staying =
+            || info.components.clone().map(|id| &self.components[id]).filter(|one| one.home_cost.is_some());
         let is_unsure = |objective: Objective| {
             staying().filter_map(|component| component.home).any(|home| {
                 let PlannedCluster { doubts, electricity, .. } = &self.clusters[home];
-                let unsure = doubts.guessed.without(RateKinds::of([RateKind::Power, RateKind::Pue])) | doubts.stale;
+                let unsure =
+                    doubts.guessed.without(RateKinds::of([RateKind::Power, RateKind::Pue])) | doubts.stale;
                 !(unsure & objective.rates(electricity.is_some())).is_empty()
             })
         };
@@ -160,7 +169,11 @@ fn differing(kinds: RateKinds, here: &PlannedCluster, there: &PlannedCluster) ->
 }
 
 /// Returns the values on the new cluster if these rates were the same there as on the old one.
-fn levelled(kinds: RateKinds, (old, here): (&Raw, &PlannedCluster), (new, there): (&Raw, &PlannedCluster)) -> Raw {
+fn levelled(
+    kinds: RateKinds,
+    (old, here): (&Raw, &PlannedCluster),
+    (new, there): (&Raw, &PlannedCluster),
+) -> Raw {
     let either = |kind, old: f64, new: f64| if kinds.has(kind) { old } else { new };
     let energy = either(RateKind::Power, old[Objective::Energy], new[Objective::Energy]);
     let drawn = energy * either(RateKind::Pue, here.pue, there.pue);
@@ -169,9 +182,16 @@ fn levelled(kinds: RateKinds, (old, here): (&Raw, &PlannedCluster), (new, there)
     raw[Objective::Carbon] = drawn * either(RateKind::GridIntensity, here.intensity, there.intensity);
     // The price of a node and that of electricity cannot be levelled one by one.
     let is_mixed = here.electricity.is_some() != there.electricity.is_some();
-    let of_cost = if is_mixed { Objective::Cost.rates(true) } else { RateKinds::of([RateKind::Price, RateKind::Electricity]) };
+    let of_cost = if is_mixed {
+        Objective::Cost.rates(true)
+    } else {
+        RateKinds::of([RateKind::Price, RateKind::Electricity])
+    };
     raw[Objective::Cost] = match (kinds & of_cost).is_empty() {
-        true => new[Objective::Cost] + (drawn - new[Objective::Energy] * there.pue) * there.electricity.unwrap_or(0.0),
+        true => {
+            new[Objective::Cost]
+                + (drawn - new[Objective::Energy] * there.pue) * there.electricity.unwrap_or(0.0)
+        }
         false => old[Objective::Cost],
     };
     raw

@@ -104,8 +104,12 @@ pub(crate) fn order(state: &State<'_>, component: ComponentId) -> Vec<(ClusterId
     // A cluster that leads only by a guess comes after the one that the component runs on.
     let info = &state.problem.components[component];
     let home = info.home.filter(|_| info.home_cost.is_some());
-    if let Some((home, at)) = home.and_then(|home| Some((home, order.iter().position(|(one, _)| *one == home)?))) {
-        order[..=at].sort_by_key(|(cluster, _)| *cluster != home && state.problem.ranks_a_guess(component, home, *cluster));
+    if let Some((home, at)) =
+        home.and_then(|home| Some((home, order.iter().position(|(one, _)| *one == home)?)))
+    {
+        order[..=at].sort_by_key(|(cluster, _)| {
+            *cluster != home && state.problem.ranks_a_guess(component, home, *cluster)
+        });
     }
     order
 }

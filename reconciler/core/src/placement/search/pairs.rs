@@ -125,7 +125,9 @@ fn together(
                 by_one || ours.bars(problem, cluster) || theirs.bars(problem, cluster)
             };
             if both < below && known.binary_search(&cluster).is_err() && !barred() {
-                let both = both + problem.uncertain_gain(component, cluster) + problem.uncertain_gain(other, cluster);
+                let both = both
+                    + problem.uncertain_gain(component, cluster)
+                    + problem.uncertain_gain(other, cluster);
                 found.extend((both < below).then_some((both, cluster)));
             }
         }

@@ -41,7 +41,8 @@ fn aws(family: &str, size: &str) -> Option<Shape> {
         "large" => 2.0,
         "xlarge" => 4.0,
         _ => {
-            let times = size.strip_suffix("xlarge").or_else(|| size.strip_prefix("metal-")?.strip_suffix("xl"));
+            let times =
+                size.strip_suffix("xlarge").or_else(|| size.strip_prefix("metal-")?.strip_suffix("xl"));
             4.0 * count(times?)?
         }
     };

@@ -44,7 +44,9 @@ impl Tables {
         }
         for [name, provider, zone, price, spot, grid, pue] in rows::<7>(self.regions) {
             let (intensity, factors) = (catalog.grids[grid], factors(price, spot));
-            catalog.regions.insert(name, Region { name, zone, intensity, pue: number(pue), provider, factors });
+            catalog
+                .regions
+                .insert(name, Region { name, zone, intensity, pue: number(pue), provider, factors });
         }
         for [provider, name, series, cpu, gpu, gib, idle, max] in rows::<8>(self.families) {
             let rates = unit_rates([cpu, gpu, gib, idle, max]);
@@ -55,7 +57,9 @@ impl Tables {
         }
         for [name, provider, family, cpus, billed, gpus] in rows::<6>(self.shapes) {
             let [cpus, billed, gpus] = [cpus, billed, gpus].map(number);
-            catalog.shapes.insert(name, Shape { provider, family: family.to_owned(), cpus, billed, gpus, gib: 0.0 });
+            catalog
+                .shapes
+                .insert(name, Shape { provider, family: family.to_owned(), cpus, billed, gpus, gib: 0.0 });
         }
         catalog
     }

@@ -61,7 +61,8 @@ fn names_say_family_and_size() {
 
 #[test]
 fn other_names_are_estimated_by_size() {
-    let strange = ["", "k3s", "cpx31", "m6i.", "m6i.0xlarge", "m6i.99999999xlarge", "m99z.large", "größe-ä-4"];
+    let strange =
+        ["", "k3s", "cpx31", "m6i.", "m6i.0xlarge", "m6i.99999999xlarge", "m99z.large", "größe-ä-4"];
     let cut = ["Standard_", "Standard_D", "Standard_D0s_v5", "e2-standard-", "e2-standard-0", "custom-4"];
     for name in strange.into_iter().chain(cut) {
         assert_eq!(catalog().machine(Some(name), None, false, CPU, MEMORY).basis, Basis::Size, "{name}");
@@ -104,7 +105,8 @@ fn gpus_cost_more_than_their_vcpus() {
 
 #[test]
 fn a_type_without_a_region_has_the_price_of_the_base_region() {
-    for (name, base) in [("m6i.xlarge", "us-east-1"), ("e2-small", "us-central1"), ("Standard_B2s", "eastus")] {
+    for (name, base) in [("m6i.xlarge", "us-east-1"), ("e2-small", "us-central1"), ("Standard_B2s", "eastus")]
+    {
         assert_eq!(catalog().machine(Some(name), None, false, CPU, MEMORY), machine(name, base));
     }
 }
@@ -118,7 +120,9 @@ fn a_type_of_another_provider_is_unknown_in_a_region() {
 
 #[test]
 fn estimates_follow_size_and_region_and_are_never_free() {
-    let dollars = |place: &str, cpu, memory| catalog().machine(None, catalog().region(place), false, cpu, memory).dollars;
+    let dollars = |place: &str, cpu, memory| {
+        catalog().machine(None, catalog().region(place), false, cpu, memory).dollars
+    };
     let known = machine("m6i.xlarge", "eu-central-1").dollars;
     assert!((dollars("eu-central-1", CPU, MEMORY) / known - 1.0).abs() < 0.15);
     assert!(dollars("us-east-1", CPU, MEMORY) < dollars("eu-central-1", CPU, MEMORY));
@@ -138,7 +142,9 @@ fn spot_is_cheaper_than_on_demand_in_every_region() {
 
 #[test]
 fn spot_in_finland_is_cheaper_and_cleaner_than_frankfurt() {
-    assert!(4.0 * spot("e2-standard-4", "europe-north1").dollars < machine("m6i.xlarge", "eu-central-1").dollars);
+    assert!(
+        4.0 * spot("e2-standard-4", "europe-north1").dollars < machine("m6i.xlarge", "eu-central-1").dollars
+    );
     assert!(4.0 * region("europe-north1").intensity < region("eu-central-1").intensity);
     assert_eq!((region("europe-north1").zone, region("eu-central-1").zone), ("FI", "DE"));
 }
@@ -169,7 +175,10 @@ fn arm_uses_less_power_than_intel() {
 fn every_row_is_plausible() {
     for (name, Family { rates, .. }) in catalog().families.values().flatten() {
         assert!(rates.cpu + rates.gpu > 0.0, "{name}");
-        assert!(0.0 < rates.idle_watts && rates.idle_watts < rates.max_watts && rates.max_watts < 9.0, "{name}");
+        assert!(
+            0.0 < rates.idle_watts && rates.idle_watts < rates.max_watts && rates.max_watts < 9.0,
+            "{name}"
+        );
     }
     for name in catalog().shapes.keys() {
         assert_eq!(catalog().machine(Some(*name), None, false, CPU, MEMORY).basis, Basis::Type, "{name}");

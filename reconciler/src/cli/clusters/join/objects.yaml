@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/instance: qonnect-agent
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
 spec:
   podSelector:
@@ -27,7 +27,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: agent
   namespace: qonnect-system
 ---
@@ -38,7 +38,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-release
   namespace: qonnect-system
 type: Opaque
@@ -51,7 +51,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/instance: qonnect-agent
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
 data:
   agent.yaml: |
@@ -75,7 +75,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-agent
 rules:
 - apiGroups:
@@ -272,7 +272,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-application
 rules:
 - apiGroups:
@@ -438,7 +438,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-agent
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -456,7 +456,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/instance: qonnect-agent
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}
 subjects:
@@ -469,7 +469,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-agent
   namespace: qonnect-system
 rules:
@@ -518,7 +518,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-agent
   namespace: qonnect-system
 roleRef:
@@ -538,7 +538,7 @@ metadata:
   labels:
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/instance: qonnect-agent
-    app.kubernetes.io/version: "0.3.0"
+    app.kubernetes.io/version: "0.4.0"
     app.kubernetes.io/part-of: qonnect
 spec:
   replicas: 2
@@ -628,7 +628,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-agent
 spec:
   failurePolicy: Fail
@@ -743,7 +743,7 @@ metadata:
     app.kubernetes.io/instance: qonnect-agent
     app.kubernetes.io/name: qonnect-agent
     app.kubernetes.io/part-of: qonnect
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
   name: qonnect-agent
 spec:
   policyName: qonnect-agent
