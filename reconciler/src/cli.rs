@@ -39,6 +39,8 @@ enum Command {
     Validate(author::validate::Args),
     /// Show where components would be placed, without changing anything.
     Plan(author::plan::Args),
+    /// Replay past prices and carbon intensities, and show what would have been saved.
+    Backtest(Box<author::backtest::Args>),
     /// Print the JSON Schema of a kind of document.
     Schema(author::schema::Args),
 
@@ -145,6 +147,7 @@ fn run(command: Command) -> Status {
         Command::Import(args) => return author::import::run(args),
         Command::Validate(args) => return author::validate::run(args),
         Command::Plan(args) => return author::plan::run(args),
+        Command::Backtest(args) => return author::backtest::run(*args),
         Command::Schema(args) => author::schema::run(args)?,
         Command::Get(args) => inspect::get::run(args)?,
         Command::Explain(args) => inspect::explain::run(args)?,

@@ -28,7 +28,9 @@ fn folder() -> TempDir {
         std::fs::write(path, text).expect("it can be written");
     };
     let document = |kind: &str, name: &str, spec: &str| {
-        format!("apiVersion: qonnect.io/v1alpha1\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {{{spec}}}\n")
+        format!(
+            "apiVersion: qonnect.io/v1alpha1\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {{{spec}}}\n"
+        )
     };
     write("repository/fleet.yaml", &document("Fleet", "test", "currency: EUR, moves: {payback: 1h}"));
     for (name, country) in [("berlin", "DE"), ("paris", "FR")] {
@@ -44,7 +46,10 @@ fn folder() -> TempDir {
         let values = if hour % 24 < 12 { "100,0;500,0" } else { "500,0;100,0" };
         format!("{:02}.01.2024 {:02}:00;{values};7\r\n", 1 + hour / 24, hour % 24)
     };
-    write("grids.csv", &format!("Our grids\r\nZeit;DE;Frankreich;PL\r\n{}", (0..48).map(row).collect::<String>()));
+    write(
+        "grids.csv",
+        &format!("Our grids\r\nZeit;DE;Frankreich;PL\r\n{}", (0..48).map(row).collect::<String>()),
+    );
     folder
 }
 
@@ -64,7 +69,13 @@ fn a_spreadsheet_becomes_a_table_and_a_chart() {
     let output = backtest(folder.path(), &["--time-zone", "Europe/Berlin", "--chart", "chart.svg"]);
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = String::from_utf8(output.stdout).unwrap();
-    for part in ["Estimates from 2023-12-31 23:00Z", "COST EUR", "66.67 %", "Frankreich of grids.csv", "Unused columns: PL of"] {
+    for part in [
+        "Estimates from 2023-12-31 23:00Z",
+        "COST EUR",
+        "66.67 %",
+        "Frankreich of grids.csv",
+        "Unused columns: PL of",
+    ] {
         assert!(text.contains(part), "{part}: {text}");
     }
     let chart = std::fs::read_to_string(folder.path().join("chart.svg")).unwrap();

@@ -25,7 +25,11 @@ pub(crate) fn measure(figures: &mut Figures) {
         std::fs::write(path, text).expect("it can be written");
     }
     let mut command = Command::new(programs::qonnect());
-    command.args(["backtest", "-o", "json"]).arg(folder.join("repository")).arg("--carbon").arg(folder.join("carbon.csv"));
+    command
+        .args(["backtest", "-o", "json"])
+        .arg(folder.join("repository"))
+        .arg("--carbon")
+        .arg(folder.join("carbon.csv"));
     let start = Instant::now();
     let output = command.output().expect("the command starts");
     let time = start.elapsed();
@@ -42,17 +46,20 @@ fn repository() -> Vec<(String, String)> {
         let document = json!({"apiVersion": "qonnect.io/v1alpha1", "kind": kind, "metadata": {"name": name}, "spec": spec});
         (format!("repository/{path}"), document.to_string())
     };
-    let mut files = vec![document("fleet.yaml".into(), "Fleet", "bench", json!({"moves": {"payback": "1h"}}))];
+    let mut files =
+        vec![document("fleet.yaml".into(), "Fleet", "bench", json!({"moves": {"payback": "1h"}}))];
     for name in (0..CLUSTERS).map(|nth| format!("c{nth}")) {
         let nodes = json!([{"name": "node", "count": 4, "cpu": 8, "memory": "32Gi", "price": 0.4}]);
-        let spec = json!({"tier": "cloud", "pue": 1.2, "power": {"idleWatts": 20, "maxWatts": 80}, "nodes": nodes});
+        let spec =
+            json!({"tier": "cloud", "pue": 1.2, "power": {"idleWatts": 20, "maxWatts": 80}, "nodes": nodes});
         files.push(document(format!("clusters/{name}.yaml"), "Cluster", &name, spec));
     }
     for application in 0..APPLICATIONS {
         let mut components = Vec::new();
         for nth in 0..COMPONENTS_EACH {
             let name = format!("part{nth}");
-            let callee = (nth + 1 < COMPONENTS_EACH).then(|| json!({"component": format!("part{}", nth + 1)}));
+            let callee =
+                (nth + 1 < COMPONENTS_EACH).then(|| json!({"component": format!("part{}", nth + 1)}));
             components.push(json!({"name": name, "manifests": [format!("{name}.yaml")], "dependsOn": Vec::from_iter(callee)}));
             let requests = json!({"cpu": format!("{}m", 200 + 7 * (application * COMPONENTS_EACH + nth)), "memory": "512Mi"});
             let pod = json!({"containers": [{"name": "main", "image": "nginx:1.27", "resources": {"requests": requests}}]});
@@ -61,7 +68,8 @@ fn repository() -> Vec<(String, String)> {
             let deployment = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec});
             files.push((format!("repository/apps/app{application}/{name}.yaml"), deployment.to_string()));
         }
-        let (name, spec) = (format!("app{application}"), json!({"objectives": {"carbon": 1}, "components": components}));
+        let (name, spec) =
+            (format!("app{application}"), json!({"objectives": {"carbon": 1}, "components": components}));
         files.push(document(format!("apps/{name}/application.yaml"), "Application", &name, spec));
     }
     files
@@ -70,7 +78,8 @@ fn repository() -> Vec<(String, String)> {
 /// Returns grids with a daily curve, each in another time zone, and with wind that comes and goes.
 fn carbon() -> String {
     let (mut dice, mut wind) = (fastrand::Rng::with_seed(1), [0f64; CLUSTERS]);
-    let mut text = format!("time,{}\n", (0..CLUSTERS).map(|nth| format!("c{nth}")).collect::<Vec<_>>().join(","));
+    let mut text =
+        format!("time,{}\n", (0..CLUSTERS).map(|nth| format!("c{nth}")).collect::<Vec<_>>().join(","));
     for hour in 0..HOURS {
         text += &(1_704_067_200 + hour * 3600).to_string();
         for (nth, wind) in wind.iter_mut().enumerate() {

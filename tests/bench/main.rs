@@ -4,6 +4,7 @@
 
 mod agents;
 mod applies;
+mod backtest;
 mod console;
 mod crowd;
 mod elections;
@@ -30,6 +31,7 @@ fn main() {
     let mut figures = Figures::new();
     validation::measure(&mut figures);
     planning::measure(&mut figures);
+    backtest::measure(&mut figures);
     gaps::measure(&mut figures);
     pushes::measure(&mut figures);
     repositories::measure(&mut figures);

@@ -83,11 +83,15 @@ pub enum Error {
     TwoValues { name: String, time: Timestamp, first: String, second: String },
     #[error("{label} is in {from}, and other prices are in {to}; {advice}")]
     Currency { label: String, from: String, to: String, advice: String },
-    #[error("{0} has no value that can be used; a carbon intensity must be above 0 and at most 2000 gCO2e/kWh")]
+    #[error(
+        "{0} has no value that can be used; a carbon intensity must be above 0 and at most 2000 gCO2e/kWh"
+    )]
     NoValue(String),
     #[error("there is no period that all traces cover, within `--from` and `--to`: {0}")]
     NoPeriod(String),
-    #[error("the traces cover more than ten years, from {0} to {1}; choose a period with `--from` and `--to`")]
+    #[error(
+        "the traces cover more than ten years, from {0} to {1}; choose a period with `--from` and `--to`"
+    )]
     TooLong(Timestamp, Timestamp),
     #[error("no component has a cluster, so there is nothing to compare; `qonnect plan` says why")]
     NothingPlaced,

@@ -11,6 +11,7 @@
 //! ```
 
 pub mod audit;
+pub mod backtest;
 mod connectivity;
 mod copies;
 pub mod decision;

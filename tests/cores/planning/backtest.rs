@@ -75,7 +75,8 @@ fn changing_later_rows_changes_no_earlier_decision() {
     let decisions = |traces: &[Trace]| present(&run(&scenario(LOOKS_AHEAD, SHOP), traces)).decisions.clone();
     let all = decisions(&traces);
     for cut in [30, 2 * WEEK + 5] {
-        let before = |moves: &[Moved]| moves.iter().filter(|one| one.time < at(cut)).cloned().collect::<Vec<_>>();
+        let before =
+            |moves: &[Moved]| moves.iter().filter(|one| one.time < at(cut)).cloned().collect::<Vec<_>>();
         let (mut other_values, mut other_steps) = (traces.clone(), traces.clone());
         other_values[0].rows[cut as usize..].iter_mut().for_each(|row| row.1 = Some(1900.0));
         for trace in &mut other_steps {
@@ -91,7 +92,8 @@ fn changing_later_rows_changes_no_earlier_decision() {
 
 #[test]
 fn nothing_moves_if_one_cluster_is_always_best() {
-    let traces = [carbon("east", |hour| (400 + hour % 24) as f64), carbon("b", |_| 200.0), carbon("north", |_| 1.0)];
+    let traces =
+        [carbon("east", |hour| (400 + hour % 24) as f64), carbon("b", |_| 200.0), carbon("north", |_| 1.0)];
     let result = run(&scenario(LOOKS_AHEAD, SHOP), &traces);
     assert_eq!(grams(&result), [5040.0; 4]);
     assert!(result.cases.iter().all(|outcome| outcome.moves == 0));
@@ -166,7 +168,10 @@ fn electricity_is_converted_and_never_negative() {
 fn traces_that_do_not_fit_are_refused_with_a_way_out() {
     let error = |traces: &[Trace]| try_run(&scenario("", SHOP), traces).unwrap_err().to_string();
     assert!(error(&[carbon("CISO", |_| 1.0)]).contains("`gridZone: CISO`"));
-    assert!(error(&[carbon("east", |_| 1.0), carbon("east", |_| 2.0)]).contains("two values at 2024-01-01T00:00:00Z"));
+    assert!(
+        error(&[carbon("east", |_| 1.0), carbon("east", |_| 2.0)])
+            .contains("two values at 2024-01-01T00:00:00Z")
+    );
     let mut later = trace(Varying::Electricity, "east", |_| Some(0.1));
     later.rows.iter_mut().for_each(|row| row.0 += SignedDuration::from_hours(9 * WEEK));
     assert!(error(&[carbon("east", |_| 1.0), later]).contains("no period"));

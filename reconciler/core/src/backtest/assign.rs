@@ -57,7 +57,8 @@ pub(super) fn assign(
     let mut all: Vec<Fed> = Vec::new();
     for rate in traces.iter().map(|trace| trace.rate).collect::<BTreeSet<_>>() {
         for (name, cluster) in &revision.clusters {
-            let mut names = std::iter::once(name.clone()).chain(rates::names(revision, snapshot, cluster, rate));
+            let mut names =
+                std::iter::once(name.clone()).chain(rates::names(revision, snapshot, cluster, rate));
             let found = names.find_map(|name| Some((by_name.get(&(rate, name.to_lowercase()))?, name)));
             let Some((own, column)) = found else { continue };
             let own: Vec<usize> = own.iter().copied().collect();
@@ -102,7 +103,12 @@ fn join(
                 (None, _) => *known = (value, trace),
                 (Some(one), Some(other)) if one != other => {
                     let (first, second) = (known.1.label.clone(), trace.label.clone());
-                    return Err(Error::TwoValues { name: name.into(), time: moment(time.as_second()), first, second });
+                    return Err(Error::TwoValues {
+                        name: name.into(),
+                        time: moment(time.as_second()),
+                        first,
+                        second,
+                    });
                 }
                 _ => {}
             }
@@ -119,9 +125,12 @@ fn exchange_rate(trace: &Trace, fleet: &FleetSpec, currency: &mut Option<String>
         return Ok(1.0);
     }
     fleet.currency().and(fleet.exchange_rate(from)).ok_or_else(|| {
-        let field = [(DOLLAR, "perDollar"), (EURO, "perEuro")].into_iter().find(|(code, _)| *code == from.as_str());
+        let field =
+            [(DOLLAR, "perDollar"), (EURO, "perEuro")].into_iter().find(|(code, _)| *code == from.as_str());
         let advice = match field {
-            Some((_, field)) => format!("write `currency: {to}` and `{field}: RATE` into `catalog` of fleet.yaml"),
+            Some((_, field)) => {
+                format!("write `currency: {to}` and `{field}: RATE` into `catalog` of fleet.yaml")
+            }
             None => format!("convert the file to {to}"),
         };
         Error::Currency { label: trace.label.clone(), from: from.clone(), to, advice }
@@ -140,6 +149,7 @@ fn no_match(revision: &Revision, traces: &[Trace], rate: Varying) -> Error {
         Varying::GridIntensity => format!("gridZone: {zone}"),
     };
     let cluster = revision.clusters.keys().next().map_or("CLUSTER", String::as_str);
-    let advice = format!("write `{line}` into the `spec` of a cluster, or give `--column '{name}={cluster}'`");
+    let advice =
+        format!("write `{line}` into the `spec` of a cluster, or give `--column '{name}={cluster}'`");
     Error::NoMatch { columns: columns.join(", "), advice }
 }

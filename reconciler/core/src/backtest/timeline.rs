@@ -147,7 +147,10 @@ mod tests {
         let rows = [(0, Some(1.0)), (1, Some(2.0)), (2, Some(3.0)), (6, Some(4.0))];
         let hourly = timeline(Varying::GridIntensity, &rows);
         assert_eq!(hourly.feed(5 * HOUR).unwrap().fresh_until, moment(3 * HOUR));
-        assert_eq!(hourly.feed(6 * HOUR).unwrap().series.values[2..], [Some(3.0), None, None, None, Some(4.0)]);
+        assert_eq!(
+            hourly.feed(6 * HOUR).unwrap().series.values[2..],
+            [Some(3.0), None, None, None, Some(4.0)]
+        );
         assert_eq!(hourly.mean(0, 7 * HOUR, 0.0), (Some(2.5), 4 * HOUR));
         let held = timeline(Varying::Price, &rows).feed(5 * HOUR).unwrap();
         assert_eq!((held.series.at(moment(5 * HOUR)), held.fresh_until), (Some(3.0), moment(6 * HOUR)));

@@ -25,7 +25,8 @@ pub(super) fn prepare(
     let (mut revision, mut snapshot) = (revision.clone(), snapshot.clone());
     backdate_signals(&mut revision, &snapshot, period);
     for rate in [Varying::Price, Varying::GridIntensity] {
-        let traced: BTreeSet<&str> = fed.iter().filter(|fed| fed.rate == rate).map(|fed| fed.cluster.as_str()).collect();
+        let traced: BTreeSet<&str> =
+            fed.iter().filter(|fed| fed.rate == rate).map(|fed| fed.cluster.as_str()).collect();
         hide_signals(&mut revision, &snapshot, rate, &traced);
     }
     for fed in fed {

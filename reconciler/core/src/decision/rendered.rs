@@ -63,6 +63,8 @@ impl Rendered {
         let FleetSpec {
             cluster_scoped,
             other_namespaces: _,
+            catalog: _,
+            currency: _,
             // The manifests carry their entries.
             kinds: _,
             branches: _,

@@ -40,6 +40,7 @@ mod answers;
 
 pub use answers::calls::calls;
 pub use answers::difference::difference;
+pub(crate) use answers::ledger::Choices;
 pub use answers::rates::rates;
 pub(crate) use answers::rates::{UnknownRate, describe_unknown};
 pub use answers::reason::{micro, reason, worse_by};

@@ -102,6 +102,22 @@ impl Planner {
         snapshot: &SnapshotSpec,
         touched: &Touched,
     ) -> BTreeMap<String, Option<ApplicationPlan>> {
+        let names = self.update(revision, snapshot, touched);
+        let plan = |name: String| {
+            let known = self.problem.names.contains_key(&name);
+            let plan = known.then(|| self.application(&name, OTHERS_MAX));
+            (name, plan)
+        };
+        names.into_iter().map(plan).collect()
+    }
+
+    /// Does the same as [`Self::replan`], but returns only the names of the applications.
+    pub(crate) fn update(
+        &mut self,
+        revision: &Revision,
+        snapshot: &SnapshotSpec,
+        touched: &Touched,
+    ) -> BTreeSet<String> {
         self.problem.now = snapshot.now.as_millisecond();
         let mut dirty = self.postponed();
         let counted = self.newly_counted(revision, snapshot, touched);
@@ -137,12 +153,7 @@ impl Planner {
         for component in self.solution.look() {
             names.insert(self.problem.application(component).name.clone());
         }
-        let plan = |name: String| {
-            let known = self.problem.names.contains_key(&name);
-            let plan = known.then(|| self.application(&name, OTHERS_MAX));
-            (name, plan)
-        };
-        names.into_iter().map(plan).collect()
+        names
     }
 
     pub(super) fn solve(&mut self, components: &[ComponentId], effort: Effort) {
@@ -156,7 +167,7 @@ impl Planner {
         search::solve(&mut state, &optimal, effort);
     }
 
-    fn application(&mut self, name: &str, others_max: usize) -> ApplicationPlan {
+    pub(super) fn application(&mut self, name: &str, others_max: usize) -> ApplicationPlan {
         let mut state = State { problem: &self.problem, solution: &mut self.solution };
         let application = &self.problem.applications[self.problem.names[name]];
         let name = |component: ComponentId| self.problem.spec(component).name.clone();

@@ -114,15 +114,15 @@ impl<'a> Input<'a> {
 
     /// Returns whether planning reads anything else about a cluster than before, apart from its round trips.
     fn differs_in_cluster(&self, new: &Self, name: &str, cluster: &Cluster) -> bool {
-        let rates =
-            |input: &Self| ClusterRates::new(input.fleet, &input.signals, input.snapshot, cluster).version();
+        let [old_rates, rates] = [self, new]
+            .map(|input| ClusterRates::new(input.fleet, &input.signals, input.snapshot, cluster).version());
         let closed =
             |input: &Self| is_closed(input.fleet.connectivity, input.clusters, input.states, cluster);
         self.clusters[name] != *cluster
             || closed(self) != closed(new)
             || !are_alike(self.states.get(name), new.states.get(name), have_same_condition)
             || self.maintenance.until(cluster) != new.maintenance.until(cluster)
-            || rates(self) != rates(new)
+            || old_rates != rates
     }
 
     /// Returns whether an application is new or changed, or whether its components run elsewhere than before.

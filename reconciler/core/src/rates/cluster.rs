@@ -158,7 +158,7 @@ impl<'a> ClusterRates<'a> {
     }
 
     /// Returns a value that differs at two moments if signals, feeds or the time have changed a rate or its forecast.
-    pub(crate) fn version(&self) -> impl PartialEq + use<> {
+    pub(crate) fn version(&self) -> impl PartialEq + use<'a> {
         let plain = |rate: Rate<'_>| (rate.value, rate.trust);
         let (now, looks_ahead) = (self.now, self.looks_ahead());
         let price = (self.price.at(now, now, None).map(plain), track::ended(&self.price.said, now).is_some());

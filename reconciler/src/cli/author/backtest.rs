@@ -86,7 +86,11 @@ pub(crate) struct Args {
 pub(crate) fn run(args: Args) -> Status {
     if let Some(path) = &args.chart {
         let is_svg = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("svg"));
-        anyhow::ensure!(is_svg, "the chart is drawn as SVG; name the file {}", path.with_extension("svg").display());
+        anyhow::ensure!(
+            is_svg,
+            "the chart is drawn as SVG; name the file {}",
+            path.with_extension("svg").display()
+        );
     }
     let zone = args.reading.time_zone.clone().unwrap_or(TimeZone::UTC);
     let options = Options {
@@ -108,7 +112,8 @@ pub(crate) fn run(args: Args) -> Status {
     }
     args.reading.check_columns(&all)?;
 
-    let mut progress = Progress { next: Instant::now() + QUIET_FOR, is_terminal: std::io::stderr().is_terminal() };
+    let mut progress =
+        Progress { next: Instant::now() + QUIET_FOR, is_terminal: std::io::stderr().is_terminal() };
     let result = backtest::run(&revision, &snapshot, &all, options, &mut |done| progress.show(done))?;
     if progress.is_terminal {
         eprint!("\r{:20}\r", "");
@@ -118,7 +123,8 @@ pub(crate) fn run(args: Args) -> Status {
         TextOrJson::Json => output::document(Format::Json, &result)?,
     })?;
     if let Some(path) = &args.chart {
-        std::fs::write(path, chart::draw(&result)).with_context(|| format!("cannot write {}", path.display()))?;
+        std::fs::write(path, chart::draw(&result))
+            .with_context(|| format!("cannot write {}", path.display()))?;
     }
     Ok(ExitCode::SUCCESS)
 }

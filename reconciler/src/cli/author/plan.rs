@@ -99,7 +99,7 @@ enum Output {
 
 pub(crate) fn run(args: Args) -> Status {
     let Some(revision) = revision(&args.path)? else { return Ok(ExitCode::from(2)) };
-    let snapshot = snapshot(&args)?;
+    let snapshot = snapshot(args.snapshot.as_deref(), &args.connection)?;
     if args.rates {
         let used = placement::rates(&revision, &snapshot);
         output::print(&match args.output {
@@ -138,7 +138,7 @@ pub(crate) fn run(args: Args) -> Status {
 }
 
 /// Returns the checked repository. If it has errors, prints them and returns `None`.
-fn revision(path: &Path) -> anyhow::Result<Option<Revision>> {
+pub(super) fn revision(path: &Path) -> anyhow::Result<Option<Revision>> {
     let (root, _) = locate(path)?;
     let tree = files::tree(&root)?;
     let checked = validate::repository(&tree, "", Timestamp::UNIX_EPOCH);
@@ -161,12 +161,12 @@ fn base_revision(path: &Path, branch: &str) -> anyhow::Result<Revision> {
 }
 
 /// Returns the state of the fleet from `--snapshot`, or an empty fleet.
-fn snapshot(args: &Args) -> anyhow::Result<SnapshotSpec> {
-    let Some(source) = &args.snapshot else {
+pub(super) fn snapshot(source: Option<&str>, connection: &Connection) -> anyhow::Result<SnapshotSpec> {
+    let Some(source) = source else {
         return Ok(SnapshotSpec { now: Timestamp::now(), ..Default::default() });
     };
     if source.starts_with("http://") || source.starts_with("https://") {
-        return Ok(args.connection.to(source).run(async |client| Ok(client.snapshot().await?))?.spec);
+        return Ok(connection.to(source).run(async |client| Ok(client.snapshot().await?))?.spec);
     }
     let text = std::fs::read_to_string(source).with_context(|| format!("cannot read {source}"))?;
     let invalid = || format!("{source} is not a snapshot; create one with `qonnect export`");

@@ -15,6 +15,8 @@ use crate::testing::{other_cluster, with_each_field};
 fn other_fleet() -> FleetSpec {
     let hour = Span::from_secs(3600);
     FleetSpec {
+        catalog: Some(Default::default()),
+        currency: Some("EUR".into()),
         branches: Branches { deploy: "other".into(), ..Branches::default() },
         approval: Some(Approval::default()),
         cluster_scoped: vec!["Widget.example.com".into()],

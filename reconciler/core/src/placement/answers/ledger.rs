@@ -109,7 +109,11 @@ impl Planner {
             Some(Choices {
                 pods: component.pods.clone(),
                 scales: *problem.scales(id),
-                clusters: problem.clusters.ids().filter(|cluster| *cluster == place || admits(*cluster)).collect(),
+                clusters: problem
+                    .clusters
+                    .ids()
+                    .filter(|cluster| *cluster == place || admits(*cluster))
+                    .collect(),
                 score: problem.scales(id).own(&problem.raw(id, place)),
                 can_move: component.data.is_empty() && component.caution.is_none(),
             })

@@ -2,6 +2,7 @@
 
 pub(super) mod calls;
 pub(super) mod difference;
+pub(super) mod ledger;
 pub(super) mod notes;
 pub(super) mod rates;
 pub(super) mod reason;

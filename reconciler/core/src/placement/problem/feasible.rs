@@ -306,6 +306,14 @@ impl FeasibleClusters {
 
     /// Applies a change of a cluster to all entries.
     pub(crate) fn update(&mut self, id: ClusterId, cluster: &PlannedCluster) {
+        // Each step of a feed brings new rates, so those that no cluster has any more are dropped.
+        if self.rates_by_key.len() > 2 * self.rates.len() {
+            let known = std::mem::take(&mut self.rates_by_key);
+            let keys: BTreeMap<usize, _> = known.into_iter().map(|(key, index)| (index, key)).collect();
+            for index in self.rates.iter_mut() {
+                *index = index_of(&mut self.rates_by_key, keys[&*index].clone());
+            }
+        }
         self.rates[id] = index_of(&mut self.rates_by_key, cluster.rates());
         self.rows.clear();
         let before: Vec<_> = self.admissions.iter().map(|admission| admission.clusters.clone()).collect();

@@ -49,7 +49,12 @@ pub(super) fn draw(result: &Backtest) -> String {
     for (nth, outcome) in result.cases.iter().enumerate() {
         let (x, y) = (LEFT + 270.0 * (nth % 3) as f64, 52.0 + 20.0 * (nth / 3) as f64);
         svg.push(format!(r#"<path d="M{x} {y}h26" {}/>"#, stroke(outcome.case)));
-        svg.push(label(x + 32.0, y + 4.0, "start", &format!("{}, {} moves", text::name(outcome), outcome.moves)));
+        svg.push(label(
+            x + 32.0,
+            y + 4.0,
+            "start",
+            &format!("{}, {} moves", text::name(outcome), outcome.moves),
+        ));
     }
     for (nth, panel) in panels.iter().enumerate() {
         panel.draw(result, HEAD + PANEL * nth as f64 + 24.0, &mut svg);
@@ -59,7 +64,8 @@ pub(super) fn draw(result: &Backtest) -> String {
 
 impl Panel {
     fn new(result: &Backtest, title: String, of: fn(&Sums) -> f64) -> Self {
-        let fixed: &[Sums] = result.case(Case::BestFixed).map(|fixed| fixed.history.as_slice()).unwrap_or_default();
+        let fixed: &[Sums] =
+            result.case(Case::BestFixed).map(|fixed| fixed.history.as_slice()).unwrap_or_default();
         let saved = |(fixed, own): (&Sums, &Sums)| {
             let saved = of(fixed) - of(own);
             // Sums in another order differ by rounding.
@@ -96,7 +102,11 @@ impl Panel {
         svg.push(label(RIGHT, bottom + 34.0, "end", "time in UTC"));
         svg.push(format!(r#"<path d="M{LEFT} {top}V{bottom}H{RIGHT}" fill="none" stroke="gray"/>"#));
         for (outcome, line) in result.cases.iter().zip(&self.lines) {
-            let points = result.times.iter().zip(line).map(|(time, value)| format!("{:.1},{:.1}", x(*time), y(*value)));
+            let points = result
+                .times
+                .iter()
+                .zip(line)
+                .map(|(time, value)| format!("{:.1},{:.1}", x(*time), y(*value)));
             let points = points.collect::<Vec<_>>().join(" ");
             svg.push(format!(r#"<polyline points="{points}" {}/>"#, stroke(outcome.case)));
         }
@@ -106,7 +116,11 @@ impl Panel {
 /// Returns the next larger number that is 1, 2 or 5 times a power of ten.
 fn round_step(least: f64) -> f64 {
     let power = 10f64.powf(least.log10().floor());
-    [1.0, 2.0, 5.0].into_iter().map(|factor| factor * power).find(|step| *step >= least).unwrap_or(10.0 * power)
+    [1.0, 2.0, 5.0]
+        .into_iter()
+        .map(|factor| factor * power)
+        .find(|step| *step >= least)
+        .unwrap_or(10.0 * power)
 }
 
 fn label(x: f64, y: f64, anchor: &str, text: &str) -> String {

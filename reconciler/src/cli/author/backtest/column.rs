@@ -72,7 +72,8 @@ pub(super) fn of_zones(header: &[String]) -> Option<usize> {
 pub(super) fn names(text: &str) -> Vec<String> {
     let text = text.strip_prefix("BZN|").unwrap_or(text);
     let before = |signs: &[char]| text.split(signs).next().unwrap_or(text).trim();
-    let code = ZONES.iter().find(|names| names.contains(&before(&['['])) || names.contains(&before(&['[', '('])));
+    let code =
+        ZONES.iter().find(|names| names.contains(&before(&['['])) || names.contains(&before(&['[', '('])));
     let mut names: Vec<&str> = code.map(|names| names[0]).into_iter().collect();
     names.extend([before(&['[', '(']), text]);
     names.extend(text.split_once('(').and_then(|(_, rest)| rest.split(')').next()));
@@ -101,7 +102,8 @@ pub(super) fn currency(text: &str) -> Option<String> {
     let has_word = |code: &str| {
         text.split(|c: char| !c.is_alphanumeric() && c != '-').any(|word| word.eq_ignore_ascii_case(code))
     };
-    let named = CURRENCIES.iter().find(|(code, sign)| has_word(code) || sign.is_some_and(|sign| text.contains(sign)));
+    let named =
+        CURRENCIES.iter().find(|(code, sign)| has_word(code) || sign.is_some_and(|sign| text.contains(sign)));
     named.map(|(code, _)| (*code).to_owned())
 }
 
@@ -109,7 +111,8 @@ pub(super) fn currency(text: &str) -> Option<String> {
 pub(super) fn unit(header: &str, rate: Varying, currency: Option<&str>, per: Per) -> (String, f64) {
     let header = header.to_lowercase().replace('₂', "2");
     let has = |start: &str| header.split(|c: char| !c.is_alphanumeric()).any(|word| word.starts_with(start));
-    let money = |per: &str| currency.map_or_else(|| format!("per {per}"), |currency| format!("{currency}/{per}"));
+    let money =
+        |per: &str| currency.map_or_else(|| format!("per {per}"), |currency| format!("{currency}/{per}"));
     let (has_kwh, has_mwh) = (header.contains("kwh"), header.contains("mwh"));
     let is_cent = ["ct", "cent", "cents", "c", "p", "øre", "öre"]
         .iter()

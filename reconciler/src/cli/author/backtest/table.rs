@@ -64,19 +64,29 @@ pub(super) fn read(bytes: &[u8]) -> anyhow::Result<Table> {
         let times = top[sample].times();
         // Rows of gaps may come before the first value.
         let Some(at) = top[..sample].iter().rposition(|row| time::parse(row.cell(times[0])).is_none()) else {
-            bail!("line {}: there is no header above it; add one such as `time{delimiter}CLUSTER`", top[0].line);
+            bail!(
+                "line {}: there is no header above it; add one such as `time{delimiter}CLUSTER`",
+                top[0].line
+            );
         };
         let mut header = top[at].cells.clone();
         // Some exports have a second row of the header, with the units.
         if let Some(names) = top[..at].last().filter(|_| top[at].cell(times[0]).is_empty()) {
-            for (column, unit) in header.iter_mut().enumerate().filter(|(column, _)| !names.cell(*column).is_empty()) {
+            for (column, unit) in
+                header.iter_mut().enumerate().filter(|(column, _)| !names.cell(*column).is_empty())
+            {
                 *unit = format!("{} [{unit}]", names.cell(column)).replace(" []", "");
             }
         }
         let rows = split(&text, delimiter, usize::MAX)?.split_off(at + 1);
         ensure!(rows.len().saturating_mul(header.len()) <= CELLS_MAX, "it has more than {CELLS_MAX} cells");
-        if let Some(row) = rows.iter().find(|row| row.cells.iter().skip(header.len()).any(|cell| !cell.is_empty())) {
-            bail!("line {}: it has more cells than the header; a value with `{delimiter}` needs quotes", row.line);
+        if let Some(row) =
+            rows.iter().find(|row| row.cells.iter().skip(header.len()).any(|cell| !cell.is_empty()))
+        {
+            bail!(
+                "line {}: it has more cells than the header; a value with `{delimiter}` needs quotes",
+                row.line
+            );
         }
         let (time, clock) = time_columns(&header, &top[sample], &times);
         return Ok(Table { delimiter, header, rows, time, clock });

@@ -15,7 +15,8 @@ pub(super) fn report(result: &Backtest, width: Option<u16>) -> String {
     if result.start < result.from {
         text += " The week before fills the forecast, and is not counted.";
     }
-    let cost = result.currency.as_ref().map_or_else(|| "COST".to_owned(), |currency| format!("COST {currency}"));
+    let cost =
+        result.currency.as_ref().map_or_else(|| "COST".to_owned(), |currency| format!("COST {currency}"));
     let sums = |outcome: &Outcome| {
         let Sums { cost, energy, carbon } = outcome.sums;
         let (moves, weekly) = (outcome.moves.to_string(), format!("{:.2}", outcome.moves_per_week));
@@ -26,10 +27,13 @@ pub(super) fn report(result: &Backtest, width: Option<u16>) -> String {
     text += &output::table(&["CASE", &cost, "ENERGY kWh", "CARBON kg", "MOVES", "A WEEK"], &rows, width);
 
     let mut rows = Vec::new();
-    for outcome in result.cases.iter().filter(|outcome| !matches!(outcome.case, Case::NeverMoving | Case::BestFixed)) {
-        for (against, Sums { cost, energy, carbon }) in
-            [("never moving", outcome.saved_against_never_moving), ("best fixed plan", outcome.saved_against_best_fixed)]
-        {
+    for outcome in
+        result.cases.iter().filter(|outcome| !matches!(outcome.case, Case::NeverMoving | Case::BestFixed))
+    {
+        for (against, Sums { cost, energy, carbon }) in [
+            ("never moving", outcome.saved_against_never_moving),
+            ("best fixed plan", outcome.saved_against_best_fixed),
+        ] {
             rows.push(vec![name(outcome), against.into(), percent(cost), percent(energy), percent(carbon)]);
         }
     }
@@ -40,7 +44,9 @@ pub(super) fn report(result: &Backtest, width: Option<u16>) -> String {
     text += "\n";
     text += &output::table(&["CLUSTER", "RATE", "COLUMN", "READ AS", "GAPS"], &rows, width);
     text += "\n";
-    for (what, names) in [("Unused columns", &result.unused), ("Clusters without a trace", &result.without_trace)] {
+    for (what, names) in
+        [("Unused columns", &result.unused), ("Clusters without a trace", &result.without_trace)]
+    {
         if !names.is_empty() {
             let more = names.len().saturating_sub(NAMED_MAX);
             let rest = if more > 0 { format!(", and {more} more") } else { String::new() };

@@ -71,8 +71,10 @@ pub(super) fn parse(cell: &str) -> Option<Written> {
     let Some((before, _)) = text.split_once(':') else { return date(text) };
     let day = before.trim_end_matches(|c: char| c.is_ascii_digit());
     let time = &text[day.len()..];
-    let (clock, rest) = time.split_at(time.find(|c: char| !matches!(c, '0'..='9' | ':' | '.')).unwrap_or(time.len()));
-    let parts: Vec<u8> = clock.split('.').next()?.split(':').map(|part| part.parse().ok()).collect::<Option<_>>()?;
+    let (clock, rest) =
+        time.split_at(time.find(|c: char| !matches!(c, '0'..='9' | ':' | '.')).unwrap_or(time.len()));
+    let parts: Vec<u8> =
+        clock.split('.').next()?.split(':').map(|part| part.parse().ok()).collect::<Option<_>>()?;
     let (hour, minute, second) = match parts[..] {
         [hour @ 0..=24, minute @ 0..=59] => (hour, minute, 0),
         [hour @ 0..=24, minute @ 0..=59, second @ 0..=59] => (hour, minute, second),
@@ -101,7 +103,10 @@ pub(super) fn zone_of(header: &str) -> Option<TimeZone> {
         return TimeZone::get("Europe/Berlin").ok();
     }
     let mut words = header.split([' ', '(', ')', '[', ']', '_']);
-    words.find(|word| word.starts_with("utc") || word.starts_with("gmt")).and_then(offset).map(TimeZone::fixed)
+    words
+        .find(|word| word.starts_with("utc") || word.starts_with("gmt"))
+        .and_then(offset)
+        .map(TimeZone::fixed)
 }
 
 /// Reads `z`, `cest`, `+01:00`, `utc-5` and the like, in lower case.
@@ -132,7 +137,15 @@ fn digits(text: &str) -> Option<Written> {
         13 if text.starts_with('1') => text[..10].parse().ok()?,
         8 if text.starts_with("20") => return date(&format!("{}-{}-{}", &text[..4], part(4), part(6))),
         10 | 12 | 14 if text.starts_with("20") => {
-            return parse(&format!("{}-{}-{} {}:{}:{}", &text[..4], part(4), part(6), part(8), part(10), part(12)));
+            return parse(&format!(
+                "{}-{}-{} {}:{}:{}",
+                &text[..4],
+                part(4),
+                part(6),
+                part(8),
+                part(10),
+                part(12)
+            ));
         }
         _ => return None,
     };
@@ -154,7 +167,8 @@ fn date(text: &str) -> Option<Written> {
     } else {
         (c, a, b, (month(b).is_some() || text.contains('.')).then_some(Dates::DayFirst))
     };
-    let number = |word: &str| month(word).or_else(|| word.parse().ok()).filter(|number| (1..=31).contains(number));
+    let number =
+        |word: &str| month(word).or_else(|| word.parse().ok()).filter(|number| (1..=31).contains(number));
     let year = match year.len() {
         2 => 2000 + year.parse::<i16>().ok()?,
         4 => year.parse::<i16>().ok()?,
@@ -192,7 +206,15 @@ mod tests {
 
     #[test]
     fn numbers_and_titles_are_no_times() {
-        for cell in ["", "310.9", "1.234.567", "18:00", "Export of 1 Jan 2024", "2024-01-31 25:00", "2024-01-31 18:00 XYZ"] {
+        for cell in [
+            "",
+            "310.9",
+            "1.234.567",
+            "18:00",
+            "Export of 1 Jan 2024",
+            "2024-01-31 25:00",
+            "2024-01-31 18:00 XYZ",
+        ] {
             assert!(parse(cell).is_none(), "{cell}");
         }
     }

@@ -81,7 +81,8 @@ fn parse(bytes: &[u8], path: &Path, rate: Varying, reading: &Reading) -> anyhow:
     let has_times = |at: usize| written.iter().take(1).any(|(_, row)| time::parse(row.cell(at)).is_some());
     let zones = column::of_zones(&table.header).filter(|at| !has_numbers(*at));
     let numeric = (0..table.header.len()).filter(|at| !table.header[*at].is_empty() && !has_times(*at));
-    let (columns, main) = choose(&table, numeric.filter(|at| has_numbers(*at)).collect(), zones, rate, reading)?;
+    let (columns, main) =
+        choose(&table, numeric.filter(|at| has_numbers(*at)).collect(), zones, rate, reading)?;
     let rows = moments(&table, &written, zones, &columns, reading)?;
 
     let mut series: BTreeMap<(usize, &str), Vec<_>> = BTreeMap::new();
@@ -116,16 +117,24 @@ fn parse(bytes: &[u8], path: &Path, rate: Varying, reading: &Reading) -> anyhow:
         }
         let sample = rows.first().map_or("", |(_, row)| row.cell(at));
         let described = format!("{header} {} {} {sample}", stated("unit"), stated("currency"));
-        let currency = column::currency(&described).or_else(|| reading.currency.as_deref().map(str::to_uppercase));
+        let currency =
+            column::currency(&described).or_else(|| reading.currency.as_deref().map(str::to_uppercase));
         let currency = currency.filter(|_| rate != Varying::GridIntensity);
         let (unit, factor) = column::unit(&described, rate, currency.as_deref(), reading.electricity_per);
         traces.push(Trace {
             rate,
             names: reading.rename(names),
-            label: if zone.is_empty() { format!("{header} of {file}") } else { format!("{zone}: {header} of {file}") },
+            label: if zone.is_empty() {
+                format!("{header} of {file}")
+            } else {
+                format!("{zone}: {header} of {file}")
+            },
             unit,
             currency,
-            rows: values.into_iter().map(|(moment, value)| (moment, value.map(|value| value * factor))).collect(),
+            rows: values
+                .into_iter()
+                .map(|(moment, value)| (moment, value.map(|value| value * factor)))
+                .collect(),
         });
     }
     ensure!(!traces.is_empty(), "no column with a header has numbers");
@@ -149,7 +158,10 @@ fn timed_rows(table: &Table) -> anyhow::Result<Vec<(Written, &Row)>> {
             Some(written) if stray.is_none() => rows.push((written, row)),
             _ => {
                 let (line, text) = stray.get_or_insert((row.line, text));
-                ensure!(is_footer, "line {line}: `{text}` is not a time; write times such as 2024-01-31T18:00:00Z");
+                ensure!(
+                    is_footer,
+                    "line {line}: `{text}` is not a time; write times such as 2024-01-31T18:00:00Z"
+                );
             }
         }
     }
@@ -182,7 +194,11 @@ fn choose(
         (_, None) | ([], _) => Ok((columns, None)),
         (several, Some(_)) => {
             let headers: Vec<&str> = several.iter().map(|at| table.header[*at].as_str()).collect();
-            bail!("the values may be in any of {}; choose with `--values '{}'`", headers.join(", "), headers[0])
+            bail!(
+                "the values may be in any of {}; choose with `--values '{}'`",
+                headers.join(", "),
+                headers[0]
+            )
         }
     }
 }
@@ -201,12 +217,17 @@ fn moments<'a>(
     let order = reading.dates.or(header(table.time).starts_with("MTU").then_some(Dates::DayFirst));
     let order = order.or_else(|| unordered().find_map(|(written, _)| written.possible_order()));
     if let (None, Some((_, row))) = (order, unordered().next()) {
-        bail!("{} may have the day or the month first; give `--dates day-first` or `--dates month-first`", place(row));
+        bail!(
+            "{} may have the day or the month first; give `--dates day-first` or `--dates month-first`",
+            place(row)
+        );
     }
     let mut civil = Vec::new();
     for &(written, row) in written {
         let time = written.civil(order.unwrap_or(Dates::DayFirst));
-        let time = time.with_context(|| format!("{} is no date, with day and month in the order of the other rows", place(row)))?;
+        let time = time.with_context(|| {
+            format!("{} is no date, with day and month in the order of the other rows", place(row))
+        })?;
         civil.push((time, written, row));
     }
     if civil.first().map(|first| first.0) > civil.last().map(|last| last.0) {
@@ -235,7 +256,10 @@ fn moments<'a>(
                 place(row)
             ),
         };
-        rows.push((offset.to_timestamp(time).with_context(|| format!("{} is too far away", place(row)))?, row));
+        rows.push((
+            offset.to_timestamp(time).with_context(|| format!("{} is too far away", place(row)))?,
+            row,
+        ));
     }
     rows.sort_by_key(|(moment, _)| *moment);
     Ok(rows)
@@ -250,10 +274,14 @@ fn value(cell: &str, decimal: Option<Decimal>, delimiter: char) -> anyhow::Resul
     // Where commas separate cells, points do not separate thousands.
     let is_clear = !cell.contains(',') && (delimiter == ',' || !cell.contains('.'));
     let Some(decimal) = decimal.or(is_clear.then_some(Decimal::Point)) else {
-        bail!("the mark in `{cell}` may separate thousands or decimals; give `--decimal point` or `--decimal comma`");
+        bail!(
+            "the mark in `{cell}` may separate thousands or decimals; give `--decimal point` or `--decimal comma`"
+        );
     };
     let number = number::read(cell, decimal);
-    Ok(Some(number.with_context(|| format!("`{cell}` has another decimal mark than the other numbers or `--decimal`"))?))
+    Ok(Some(number.with_context(|| {
+        format!("`{cell}` has another decimal mark than the other numbers or `--decimal`")
+    })?))
 }
 
 fn time_zone(text: &str) -> Result<TimeZone, String> {
@@ -321,7 +349,8 @@ mod tests {
             "27.10.2024 02:00;27.10.2024 03:00;-30",
             "27.10.2024 03:00;27.10.2024 04:00;1.040",
         ];
-        let expected = "DE-LU in EUR/MWh: 10-26 23:00 0.0105, 10-27 00:00 0.02, 10-27 01:00 -0.03, 10-27 02:00 1.04";
+        let expected =
+            "DE-LU in EUR/MWh: 10-26 23:00 0.0105, 10-27 00:00 0.02, 10-27 01:00 -0.03, 10-27 02:00 1.04";
         assert_eq!(electricity(&format!("{header}\n{}", rows.join("\n"))), expected);
         rows.reverse();
         assert_eq!(electricity(&format!("{header}\n{}", rows.join("\n"))), expected);
@@ -345,7 +374,10 @@ mod tests {
             2024-01-01 00:00:00,France,FR,20,45,95\n";
         assert_eq!(carbon(text), "DE in gCO2e/kWh: 01-01 00:00 380\nFR in gCO2e/kWh: 01-01 00:00 45");
         let direct = Reading { values: Some("direct".into()), ..Reading::default() };
-        assert!(shown(text.as_bytes(), Varying::GridIntensity, &direct).starts_with("DE in gCO2e/kWh: 01-01 00:00 300"));
+        assert!(
+            shown(text.as_bytes(), Varying::GridIntensity, &direct)
+                .starts_with("DE in gCO2e/kWh: 01-01 00:00 300")
+        );
     }
 
     #[test]
@@ -353,7 +385,11 @@ mod tests {
         for (text, line, flag) in [
             ("time,DE\n01/02/2024 00:00Z,380\n", "line 2", "--dates"),
             ("time,DE\n2024-02-01 00:00,380\n", "line 2", "--time-zone"),
-            ("time;DE\n2024-02-01T00:00Z;380\n2024-02-01T01:00Z;1,234\n2024-02-01T02:00Z;3,5\n", "line 3", "--decimal"),
+            (
+                "time;DE\n2024-02-01T00:00Z;380\n2024-02-01T01:00Z;1,234\n2024-02-01T02:00Z;3,5\n",
+                "line 3",
+                "--decimal",
+            ),
             ("time;DE\n2024-02-01T00:00Z;3.5\n2024-02-01T01:00Z;3,5\n", "line 3", "--decimal"),
             ("time,DE\n2024-02-01T00:00Z,380\nsoon,1\n2024-02-01T02:00Z,3\n", "line 3", "is not a time"),
             ("time,DE\n2024-02-01T00:00Z,380,5\n", "line 2", "quotes"),
