@@ -13,12 +13,15 @@ use qonnect_schema::documents::cluster::{DeclaredNode, Taint, TaintEffect};
 use qonnect_schema::documents::fleet::Connectivity;
 use qonnect_schema::documents::measured::Usage;
 use qonnect_schema::documents::placement::{Arrival, Cause, ComponentPlacement, GaveUp, Move, MovePhase};
+use qonnect_schema::documents::series::{Series, Varying};
+use qonnect_schema::documents::signals::SignalSeries;
 use qonnect_schema::documents::signals::{
     Egress, FamilyPower, GridIntensity, PowerModel, Price, Pue, RoundTrip,
 };
 use qonnect_schema::documents::snapshot::{ClusterStatus, ComponentStatus, Health, Node, Resources};
 use qonnect_schema::manifest::job_hash;
 use qonnect_schema::revision::Revision;
+use qonnect_schema::units::Span;
 use qonnect_schema::units::{Cpu, Latency, Money};
 use qonnect_schema::{ClusterSpec, Signals, SignalsSpec, SnapshotSpec};
 
@@ -128,7 +131,13 @@ fn signals() -> impl Strategy<Value = SignalsSpec> {
     );
     // Minutes from the start of the test.
     let valid = (prop_oneof![3 => Just(0), 1 => 0..20i64], prop::option::of(10..60i64));
-    (lists, valid).prop_map(|(lists, (time, until))| {
+    let values = prop::collection::vec(prop::option::weighted(0.9, (1..600u32).prop_map(f64::from)), 1..9);
+    let series = (select(&REGIONS[..]), values).prop_map(|(region, values)| SignalSeries {
+        rate: Varying::GridIntensity,
+        name: region.into(),
+        series: Series { start: Timestamp::UNIX_EPOCH, step: Span::from_secs(300), values },
+    });
+    (lists, valid, at_most_one(series)).prop_map(|(lists, (time, until), series)| {
         let minute = |minute: i64| Timestamp::UNIX_EPOCH + SignedDuration::from_mins(minute);
         let (prices, power_models, processors, grid_intensity, pue, egress, round_trips) = lists;
         SignalsSpec {
@@ -140,6 +149,8 @@ fn signals() -> impl Strategy<Value = SignalsSpec> {
             power_models,
             processors,
             grid_intensity,
+            electricity: Vec::new(),
+            series,
             pue,
             egress,
             round_trips,
