@@ -448,6 +448,7 @@ mod tests {
             ("greatBritain, every: 1m", "from 15m"),
             ("signals, url: 'example.org/s3cret'", "no URL"),
             ("signals, url: 'http://example.org/s3cret', tokenFile: t", "with https"),
+            ("signals, url: 'http://s3cret@example.org/'", "with https"),
         ] {
             let error = read(feed).unwrap_err().to_string();
             assert!(error.contains("entry 2") && error.contains(why) && !error.contains("s3cret"), "{error}");

@@ -44,7 +44,8 @@ pub(super) fn check(feed: &Feed) -> Result<(), &'static str> {
     let Some(url) = &feed.url else { return Ok(()) };
     let url = Url::parse(url).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
     let url = url.ok_or("`url` is no URL that begins with https:// or http://")?;
-    if (feed.token_file.is_some() || url.password().is_some()) && !keeps_secrets(&url) {
+    let has_login = !url.username().is_empty() || url.password().is_some();
+    if (feed.token_file.is_some() || has_login) && !keeps_secrets(&url) {
         return Err("a token or password needs a `url` with https");
     }
     Ok(())

@@ -29,7 +29,7 @@ pub(super) async fn run(consensus: Consensus, revision: watch::Receiver<Option<A
             last = None;
             continue;
         }
-        let (knowledge, now) = (consensus.knowledge(), Timestamp::now());
+        let (knowledge, now) = (consensus.knowledge(), consensus.now());
         let is_due = last.as_ref().is_none_or(|(at, before)| {
             at.elapsed() >= INTERVAL
                 || !Arc::ptr_eq(&before.placements, &knowledge.placements)

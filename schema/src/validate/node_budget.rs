@@ -2,7 +2,7 @@
 //!
 //! Nodes beyond the limit do not count. An error would refuse the whole revision, also of a fleet that runs with it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::findings::{Findings, Origin};
 use crate::Cluster;
@@ -31,7 +31,9 @@ struct Entry<'a> {
     bytes_each: u64,
 }
 
-/// Lowers the highest counts until all nodes fit, with one warning for each cluster that loses some.
+/// Lowers the highest counts of the largest clusters until all nodes fit, with one warning for each cluster that loses some.
+///
+/// *Guarantees:* A cluster that needs no more than an equal share keeps all its nodes.
 pub(super) fn limit(clusters: &mut BTreeMap<String, Cluster>, findings: &mut Findings) {
     let mut entries = Vec::new();
     for (cluster, Cluster { spec, .. }) in clusters {
@@ -48,35 +50,50 @@ pub(super) fn limit(clusters: &mut BTreeMap<String, Cluster>, findings: &mut Fin
             entries.push(Entry { cluster, pointer, count: &mut pool.count, planned, bytes_each });
         }
     }
-    let total = |most: u32| {
-        let each =
-            entries.iter().map(|entry| entry.bytes_each.saturating_mul(entry.planned.min(most).into()));
-        each.fold(0, u64::saturating_add)
-    };
-    let needed = total(u32::MAX);
+    let needed = total(&entries, u32::MAX);
     if needed <= BYTES_MAX {
         return;
     }
-    // The highest count that fits, found bit by bit.
-    let higher =
-        |most: u32, bit: u32| if total(most | (1 << bit)) <= BYTES_MAX { most | (1 << bit) } else { most };
-    let most = (0..u32::BITS).rev().fold(0, higher).max(COUNT_MIN);
-    let mut warned = BTreeSet::new();
-    for entry in entries.into_iter().filter(|entry| entry.planned > most) {
-        *entry.count = most;
-        if warned.insert(entry.cluster) {
-            let file = format!("{}/{}.yaml", layout::CLUSTERS, entry.cluster);
-            let message = format!(
-                "only {most} nodes of each entry count: the declared nodes of all clusters would take {} MiB in a plan, and the \
-                 limit is {} MiB",
-                needed.div_ceil(1 << 20),
-                BYTES_MAX >> 20
-            );
-            findings
-                .warning(Origin::document(&file, None), "too-many-nodes", entry.pointer, message)
-                .help("lower `count`, keep only the labels that pods ask for, or remove `nodes` where an agent reports them");
+    let mut by_cluster: Vec<_> = entries.chunk_by_mut(|one, next| one.cluster == next.cluster).collect();
+    by_cluster.sort_by_cached_key(|own| total(own, u32::MAX));
+    let (mut left, count) = (BYTES_MAX, by_cluster.len());
+    for (at, own) in by_cluster.into_iter().enumerate() {
+        let most = highest_count(own, left / (count - at) as u64);
+        left = left.saturating_sub(total(own, most));
+        for (nth, entry) in own.iter_mut().filter(|entry| entry.planned > most).enumerate() {
+            *entry.count = most;
+            if nth == 0 {
+                warn(entry, needed, findings);
+            }
         }
     }
+}
+
+/// Returns the memory of the entries if each has at most so many nodes.
+fn total(entries: &[Entry<'_>], most: u32) -> u64 {
+    let each = entries.iter().map(|entry| entry.bytes_each.saturating_mul(entry.planned.min(most).into()));
+    each.fold(0, u64::saturating_add)
+}
+
+/// Returns the highest count with which the entries fit, found bit by bit.
+fn highest_count(entries: &[Entry<'_>], room: u64) -> u32 {
+    let higher = |most: u32, bit: u32| {
+        if total(entries, most | (1 << bit)) <= room { most | (1 << bit) } else { most }
+    };
+    (0..u32::BITS).rev().fold(0, higher).max(COUNT_MIN)
+}
+
+fn warn(entry: &Entry<'_>, needed: u64, findings: &mut Findings) {
+    let file = format!("{}/{}.yaml", layout::CLUSTERS, entry.cluster);
+    let message = format!(
+        "only {} nodes of each entry count: the declared nodes of all clusters would take {} MiB in a plan, and the limit is {} MiB",
+        entry.count,
+        needed.div_ceil(1 << 20),
+        BYTES_MAX >> 20
+    );
+    findings
+        .warning(Origin::document(&file, None), "too-many-nodes", entry.pointer.clone(), message)
+        .help("lower `count`, keep only the labels that pods ask for, or remove `nodes` where an agent reports them");
 }
 
 /// Estimates the memory of the texts, labels, taints and extended resources of one node.

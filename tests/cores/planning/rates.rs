@@ -119,6 +119,40 @@ fn a_signal_that_ends_moves_nothing_not_even_for_a_limit() {
     assert_eq!(place(&pair("{}", ["", ""], &ended, &limited)), "a");
 }
 
+/// The north has 57 g/kWh, and the south 1,900 until a time.
+fn dirty_south(until: &str) -> String {
+    format!(
+        "north: {{source: s, time: 2026-01-01T00:00:00Z, gridIntensity: [{{region: north, gramsPerKwh: 57}}]}}, \
+         south: {{source: s, time: 2026-01-01T00:00:00Z, validUntil: {until}, gridIntensity: [{{region: south, gramsPerKwh: 1900}}]}}"
+    )
+}
+
+#[test]
+fn a_signal_that_ends_releases_no_move_that_it_has_prevented() {
+    let moved = |until: &str, application: &str| {
+        let prices = ["defaults: {price: 8}", "defaults: {price: 1}"];
+        place(&pair("{references: {cost: 0.25, carbon: 0.4}}", prices, &dirty_south(until), application))
+    };
+    let weighed = "objectives: {cost: 1, carbon: 1}";
+    let limited = "objectives: {cost: 1}, constraints: {maxCarbonPerHour: 2}";
+    for application in [weighed, limited] {
+        assert_eq!(moved("2026-06-01T13:00:00Z", application), "a", "{application}");
+        assert_eq!(moved("2026-06-01T11:00:00Z", application), "a", "{application}");
+        assert_eq!(moved("2026-05-01T00:00:00Z", application), "b", "{application}");
+    }
+    assert_eq!(moved("2026-06-01T11:00:00Z", "objectives: {cost: 1, carbon: 0.01}"), "b");
+}
+
+#[test]
+fn a_limit_that_rests_on_a_guess_counts_for_a_new_component() {
+    let limited = format!("{COST}, constraints: {{maxCostPerHour: 0.3}}");
+    let two = "components: [{name: new, manifests: [w]}, ";
+    let (revision, snapshot) = world(&pair("{}", ["", ""], "", &limited).replace("components: [", two));
+    let plan = placement::plan(&revision, &snapshot);
+    let cluster = |name: &str| plan.applications["shop"].components[name].cluster.as_deref();
+    assert_eq!((cluster("web"), cluster("new")), (Some("a"), None));
+}
+
 #[test]
 fn the_catalog_counts_a_week_after_a_signal_has_ended() {
     let moved = |end| {
@@ -142,6 +176,18 @@ fn a_move_has_to_pay_before_the_dip_ends() {
     assert_eq!(moved(PAYBACK, "[400, 100, 600, 600]"), "a");
     assert_eq!(moved(PAYBACK, "[400, 100, 100, 600]"), "b");
     assert_eq!(moved("{}", "[400, 100, 600, 600]"), "b");
+}
+
+#[test]
+fn a_dip_that_outlasts_the_longest_forecast_is_still_short() {
+    let values = format!("{:?}", [vec![100; 3600 + 600], vec![600; 600]].concat());
+    assert_eq!(place(&pair(PAYBACK, ["", ""], &south("1s", &values), CARBON)), "a");
+}
+
+#[test]
+fn a_series_that_has_ended_hides_no_later_one() {
+    let earlier = "}, {rate: gridIntensity, for: south, start: 2026-06-01T10:00:00Z, step: 1h, values: [600]";
+    assert_eq!(place(&pair("{}", ["", ""], &south("48h", &format!("[100]{earlier}")), CARBON)), "b");
 }
 
 #[test]

@@ -26,12 +26,12 @@ mod tests {
     use std::collections::BTreeMap;
     use std::sync::Arc;
 
-    use qonnect_schema::documents::placement::Binding;
+    use qonnect_schema::documents::placement::{Binding, Candidate};
     use qonnect_schema::documents::series::{FeedSeries, Varying};
 
     use super::*;
     use crate::decision::{Deployed, Input, Rendered, decide};
-    use crate::placement::{Report, plan};
+    use crate::placement::{Report, plan, reason};
     use crate::review::{Bindings, pull_request_body};
     use crate::testing::revision;
 
@@ -59,6 +59,13 @@ mod tests {
         let text = pull_request_body(&draft, &deployed, &report, &bindings, &revision.fleet.branches);
         let file = draft.files["placements/shop.yaml"].as_deref().unwrap();
         (String::from_utf8_lossy(file).into_owned(), text)
+    }
+
+    #[test]
+    fn a_cluster_without_a_score_is_not_called_refused() {
+        let others = vec![Candidate { cluster: "b".into(), score: None, refused: None }];
+        let placed = ComponentPlacement { cluster: Some("a".into()), others, ..Default::default() };
+        assert_eq!(reason(&placed, Default::default(), None), "the best cluster for its objectives");
     }
 
     #[test]

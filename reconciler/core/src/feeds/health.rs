@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use qonnect_schema::api::EventSeverity;
 
 use super::round::NAMED_MAX;
@@ -10,10 +10,14 @@ use super::state::{FeedState, Health, Notice, Status};
 use crate::rates::{STALE_FOR, stale_since};
 use crate::text::name_first;
 
+/// How long the round may take that renews values which have just ended.
+const RENEWAL_MAX: SignedDuration = SignedDuration::from_mins(1);
+
 /// Notes the health of a feed in `status`, and returns the event if it has changed.
 pub(super) fn check(feed: &str, state: &FeedState, status: &mut Status, now: Timestamp) -> Option<Notice> {
-    let stale: Vec<(Timestamp, String)> =
+    let mut stale: Vec<(Timestamp, String)> =
         state.all().filter_map(|((_, name), series)| Some((stale_since(series, now)?, name))).collect();
+    stale.retain(|(since, _)| !status.problem.is_empty() || now.duration_since(*since) >= RENEWAL_MAX);
     let (health, since, zones) = match (stale.iter().min(), &status.missing) {
         (Some((since, _)), _) => {
             let names: BTreeSet<&str> = stale.iter().map(|(_, name)| name.as_str()).collect();

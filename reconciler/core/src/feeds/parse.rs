@@ -139,19 +139,30 @@ fn signals(body: &[u8], wanted: &BTreeSet<Zone>, now: Timestamp) -> Parsed<Vec<(
         return Err(NOT_VALID);
     }
     let mut all: BTreeMap<Zone, Points> = BTreeMap::new();
+    let quarter = 15 * MINUTE;
+    let present = now - now.rem_euclid(quarter);
+    // How near to the present the values come.
+    let reach = |step: i64, values: &BTreeMap<i64, f64>| {
+        values.range(..=now).next_back().map(|(at, _)| at.saturating_add(step).min(now + 1))
+    };
     let mut add = |zone: Zone, step: i64, mut values: BTreeMap<i64, f64>| {
         values.retain(|_, value| is_plausible(zone.0, *value));
         if wanted.contains(&zone) {
-            all.insert(zone, Points { step, values, until });
+            // A name may have a plain value and several series. The last one that reaches the present gives its value and the step.
+            let points = all.entry(zone).or_insert_with(|| Points { step, until, ..Points::default() });
+            if reach(step, &values) >= reach(points.step, &points.values) {
+                points.step = step;
+                points.values.remove(&present);
+            }
+            points.values.extend(values);
         }
     };
     let prices = spec.prices.into_iter().map(|one| (Varying::Price, one.cluster, one.price.0));
     let electricity = spec.electricity.into_iter().map(|one| (Varying::Electricity, one.zone, one.price));
     let grids =
         spec.grid_intensity.into_iter().map(|one| (Varying::GridIntensity, one.region, one.grams_per_kwh));
-    let quarter = 15 * MINUTE;
     for (rate, name, value) in prices.chain(electricity).chain(grids) {
-        add((rate, name), quarter, BTreeMap::from([(now - now.rem_euclid(quarter), value)]));
+        add((rate, name), quarter, BTreeMap::from([(present, value)]));
     }
     for one in spec.series {
         let series = one.series;
@@ -187,7 +198,9 @@ fn shortest_step(times: &[i64]) -> Option<i64> {
 
 /// Checks how the unit of an answer begins and ends, if it names one.
 fn check_unit(answer: &Value, start: &str, end: &str) -> Parsed<()> {
-    match answer["unit"].as_str().map(|unit| unit.replace(' ', "").to_lowercase()) {
+    // Energy-Charts writes `EUR / MWh` or `EUR / megawatt_hour`.
+    let short = |unit: &str| unit.replace([' ', '_'], "").to_lowercase().replace("megawatthour", "mwh");
+    match answer["unit"].as_str().map(short) {
         Some(unit) if !(unit.starts_with(start) && unit.ends_with(end)) => Err(OTHER_UNIT),
         _ => Ok(()),
     }

@@ -27,6 +27,9 @@ const RETRY_AFTER_MAX: i64 = DAY;
 /// The wait after the first failed round. It doubles up to `every`, so an outage costs five extra rounds in an hourly feed.
 const RETRY_FIRST: Duration = Duration::from_secs(120);
 
+/// The most rounds within `every` for a document that ends soon.
+const ROUNDS_MAX: u32 = 4;
+
 /// How many zones an event names.
 pub(super) const NAMED_MAX: usize = 5;
 
@@ -211,7 +214,10 @@ impl Round {
         }
         let wait = if status.tries == 0 { self.feed.pause() } else { retry(&self.feed, status.tries) };
         status.earliest = after(now, wait).max(self.retry_at.unwrap_or(now));
-        let regular = after(status.begun, self.feed.every.as_duration());
+        let every = self.feed.every.as_duration();
+        // A document that ends before the next round is read again then, or it would be stale for a part of each round.
+        let ends = self.points.values().filter_map(|points| points.until).min().map_or(Timestamp::MAX, time);
+        let regular = ends.clamp(after(status.begun, every / ROUNDS_MAX), after(status.begun, every));
         status.next = if has_failed { status.earliest } else { status.earliest.max(regular) };
     }
 }

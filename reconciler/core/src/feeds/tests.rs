@@ -389,6 +389,33 @@ fn a_document_gives_plain_values_and_series_of_bounded_size_before_later_feeds()
 }
 
 #[test]
+fn a_price_may_spell_its_unit_out() {
+    let mut leader = Leader::new(&[EnergyCharts], &[(Electricity, "FR")]);
+    let prices = json!({"unix_seconds": [START], "price": [80], "unit": "EUR / megawatt_hour"});
+    leader.run(2, &|_, _| body(prices.clone()));
+    assert_eq!(leader.value(Electricity, "FR"), Some(0.08));
+}
+
+#[test]
+fn all_entries_of_a_document_for_one_name_count() {
+    let series = |zone: &str, hours: i64, grams: i64| {
+        let start = at(START + hours * HOUR);
+        json!({"rate": "gridIntensity", "for": zone, "start": start, "step": "1h", "values": [grams]})
+    };
+    let spec = json!({
+        "gridIntensity": [{"region": "DE", "gramsPerKwh": 100}, {"region": "FR", "gramsPerKwh": 50}],
+        "series": [series("DE", 0, 200), series("DE", 1, 300), series("FR", 1, 300)],
+    });
+    let mut leader = Leader::new(&[Signals], &[(GridIntensity, "DE"), (GridIntensity, "FR")]);
+    leader.now = at(START + HOUR / 2);
+    leader.run(2, &|_, _| document(spec.clone()));
+    for (zone, grams) in [("DE", 200.0), ("FR", 50.0)] {
+        assert_eq!(leader.value(GridIntensity, zone), Some(grams), "{zone}");
+        assert_eq!(leader.series(GridIntensity, zone).unwrap().series.at(at(START + HOUR)), Some(300.0));
+    }
+}
+
+#[test]
 fn more_zones_than_the_limit_are_not_asked_for() {
     let names: Vec<String> = (1..=120).map(|number| format!("GB-E{number}")).collect();
     let zones: Vec<_> = names.iter().map(|name| (GridIntensity, name.as_str())).collect();
@@ -396,4 +423,13 @@ fn more_zones_than_the_limit_are_not_asked_for() {
     leader.run(4, &healthy);
     assert_eq!(leader.requests.len(), 100);
     assert!(leader.knowledge.events[0].message.contains("at most 100 zones"));
+}
+
+#[test]
+fn a_document_is_read_again_when_it_ends() {
+    let (mut leader, _) = one_zone(Signals);
+    let plain = json!([{"region": "DE", "gramsPerKwh": 100}]);
+    leader.run(180, &|_, now| document(json!({"validUntil": at(now + HOUR / 2), "gridIntensity": plain})));
+    assert!(leader.reasons().is_empty(), "{:?}", leader.knowledge.events);
+    assert_eq!(leader.requests.len(), 6);
 }

@@ -10,7 +10,7 @@ use qonnect_schema::documents::snapshot::ClusterState;
 use qonnect_schema::{Cluster, FleetSpec, SnapshotSpec};
 
 use super::catalog::{Catalog, Region};
-use super::rate::{Rate, Source};
+use super::rate::{Ended, Rate, Source};
 use super::signals::{ByName, CurrentSignals};
 use super::track::{self, Said, Track, Values};
 
@@ -18,10 +18,10 @@ use super::track::{self, Said, Track, Values};
 const ELECTRICITY_GUESS: f64 = 0.1;
 
 /// The most moments of one forecast.
-const MOMENTS_MAX: usize = 400;
+pub(crate) const MOMENTS_MAX: usize = 400;
 
 /// The rates of one cluster at one moment.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct ClusterRates<'a> {
     pub(super) fleet: &'a FleetSpec,
     pub(super) signals: &'a CurrentSignals<'a>,
@@ -157,15 +157,34 @@ impl<'a> ClusterRates<'a> {
         steps
     }
 
+    /// Returns by how much the last known value of a rate was above the stale one that stands in for it.
+    pub(crate) fn lapse(&self, read: impl Fn(&Self) -> Option<Rate<'a>>) -> f64 {
+        let last = |rate: Rate<'a>| {
+            let (Ended::Series(end) | Ended::Signal(_, end)) = rate.ended?;
+            let now = end.checked_sub(SignedDuration::from_millis(1)).ok()?;
+            Some(read(&Self { now, ..self.clone() })?.value - rate.value)
+        };
+        read(self).and_then(last).unwrap_or(0.0)
+    }
+
     /// Returns a value that differs at two moments if signals, feeds or the time have changed a rate or its forecast.
     pub(crate) fn version(&self) -> impl PartialEq + use<'a> {
         let plain = |rate: Rate<'_>| (rate.value, rate.trust);
         let (now, looks_ahead) = (self.now, self.looks_ahead());
         let price = (self.price.at(now, now, None).map(plain), track::ended(&self.price.said, now).is_some());
+        let of_any_node = |rates: &Self| {
+            let rate = rates.price.at(rates.now, rates.now, None).unwrap_or(Rate::known(0.0, Source::Fleet));
+            Some(rate.in_place_of(track::ended(&rates.price.said, rates.now)))
+        };
         (
             (price, self.measured_trust(), self.power_version()),
             (plain(self.pue()), plain(self.intensity(now)), self.electricity(now).map(plain)),
             self.egress().map(plain),
+            [
+                self.lapse(of_any_node),
+                self.lapse(|rates| rates.electricity(rates.now)),
+                self.lapse(|rates| Some(rates.intensity(rates.now))),
+            ],
             looks_ahead
                 .then(|| [&self.price, &self.electricity, &self.intensity].map(|track| track.version(now))),
         )

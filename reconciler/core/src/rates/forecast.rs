@@ -16,7 +16,7 @@ pub(super) const DAYS: i64 = 7;
 const PERSISTENCE: (f64, f64) = (0.5, 0.99);
 
 /// What a series is expected to do after its last value.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Forecast {
     /// The step of the last value.
     last: i64,

@@ -18,7 +18,7 @@ use qonnect_schema::documents::series::Varying;
 use qonnect_schema::revision::Revision;
 use qonnect_schema::{Cluster, SnapshotSpec};
 
-pub(crate) use cluster::ClusterRates;
+pub(crate) use cluster::{ClusterRates, MOMENTS_MAX};
 pub(crate) use nodes::Power;
 pub(crate) use rate::{Rate, RateKinds, Source};
 pub(crate) use signals::{CurrentSignals, PowerModel, valid};

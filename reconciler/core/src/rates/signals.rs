@@ -78,7 +78,10 @@ impl<'a> CurrentSignals<'a> {
         for one in grid_intensity {
             vary(Varying::GridIntensity, &one.region, Values::Plain(one.grams_per_kwh));
         }
-        series.iter().for_each(|one| vary(one.rate, &one.name, Values::Series(&one.series)));
+        // The one that begins last counts first, so one that has ended hides none of its successors.
+        let mut series: Vec<_> = series.iter().collect();
+        series.sort_by_key(|one| one.series.start);
+        series.into_iter().for_each(|one| vary(one.rate, &one.name, Values::Series(&one.series)));
         for one in power_models {
             add(&mut self.power, document, &one.cluster, PowerModel::new(one.idle_watts, one.max_watts));
         }

@@ -30,7 +30,7 @@ pub(super) enum Values<'a> {
 }
 
 /// The signals and the feed for one rate of one cluster.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Track<'a> {
     /// The first counts first.
     pub(super) said: Vec<Said<'a, Values<'a>>>,

@@ -7,12 +7,16 @@ const POD: &str = "{restartPolicy: Never, containers: [{name: a, image: b}]}";
 const DAEMON_SET: &str = "---\napiVersion: apps/v1\nkind: DaemonSet\nmetadata: {name: x}\nspec: {selector: {matchLabels: {a: b}}, \
                           template: {metadata: {labels: {a: b}}, spec: {nodeSelector: {os: linux}, containers: [{name: a, image: b}]}}}\n";
 
+fn without_nodes() -> Repository {
+    Repository::good().replace("clusters/north.yaml", "  nodes: [{name: worker, cpu: 4, memory: 8Gi}]\n", "")
+}
+
 /// Returns the shop with one more object, in a tenant with this quota.
 fn with(quota: &str, object: &str) -> Repository {
     let tenant = format!(
         "apiVersion: qonnect.io/v1alpha1\nkind: Tenant\nmetadata: {{name: mall}}\nspec: {{applications: [shop], quota: {quota}}}\n"
     );
-    Repository::good().write("tenants/mall.yaml", &tenant).append(WEB, object)
+    without_nodes().write("tenants/mall.yaml", &tenant).append(WEB, object)
 }
 
 fn cron_job(own: &str, of_job: &str) -> String {
@@ -80,6 +84,23 @@ fn a_tenant_with_a_quota_may_bring_nothing_whose_pods_have_no_bound() {
 }
 
 #[test]
+fn the_nodes_of_a_large_cluster_take_none_from_a_small_one() {
+    let labels = (0..1_000).map(|number| format!("l{number}: x")).collect::<Vec<_>>().join(", ");
+    let entry = |name: char, labels: &str| {
+        format!("{{name: {name}, count: 100, cpu: 1, memory: 1Gi, labels: {{{labels}}}}}")
+    };
+    let large = ('a'..='l').map(|name| entry(name, &labels)).collect::<Vec<_>>().join(", ");
+    let small = entry('a', "");
+    let checked = Repository::good()
+        .replace("clusters/north.yaml", "{name: worker, cpu: 4, memory: 8Gi}", &large)
+        .replace("clusters/south.yaml", "{name: worker, cpu: 4, memory: 8Gi}", &small)
+        .check();
+    let count = |cluster: &str| checked.revision.clusters[cluster].spec.nodes[0].count;
+    assert!(count("north") < 100);
+    assert_eq!(count("south"), 100);
+}
+
+#[test]
 fn declared_nodes_beyond_the_limit_do_not_count_and_refuse_nothing() {
     let counted = |labels: usize| {
         let labels: Vec<String> = (0..labels).map(|number| format!("l{number}: x")).collect();
@@ -88,7 +109,7 @@ fn declared_nodes_beyond_the_limit_do_not_count_and_refuse_nothing() {
              {{name: b, count: 3, cpu: 1, memory: 1Gi}}]",
             labels.join(", ")
         );
-        let checked = Repository::good().replace("clusters/north.yaml", "  region: de", &nodes).check();
+        let checked = without_nodes().replace("clusters/north.yaml", "  region: de", &nodes).check();
         assert!(!checked.refused, "{:?}", checked.findings);
         let warnings = checked.findings.iter().filter(|found| found.code == "too-many-nodes").count();
         let nodes = &checked.revision.clusters["north"].spec.nodes;

@@ -52,6 +52,10 @@ pub fn reason(placement: &ComponentPlacement, strategy: Strategy, from: Option<&
     match (next, own) {
         (Some((next, score)), Some(own)) => format!("next best: {}", lost(next, score, own, strategy)),
         _ if placement.others.is_empty() => "the only cluster".into(),
+        // The licence of a feed keeps the scores out of stored placements.
+        (_, None) if placement.others.iter().any(|other| other.refused.is_none()) => {
+            "the best cluster for its objectives".into()
+        }
         _ => format!("all others are refused ({})", filters(&placement.others)),
     }
 }

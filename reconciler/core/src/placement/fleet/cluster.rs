@@ -13,7 +13,7 @@ use qonnect_schema::{Cluster, ComponentRef, scheduling};
 
 use super::maintenance::CurrentMaintenance;
 use super::nodes::{KnownRules, NodeSets, PlannedNode, SeenNode};
-use super::outlook::{Doubts, Moment, outlook};
+use super::outlook::{Doubts, Moment, lapses, outlook};
 use super::raw::{Objective, Raw};
 use super::requests::PodCount;
 use super::resources::{Amounts, ExtendedResources, RESOURCES, sum_and_largest};
@@ -48,6 +48,8 @@ pub(crate) struct PlannedCluster {
     /// Currency per kWh, if the price of the nodes does not cover it.
     pub(crate) electricity: Option<f64>,
     pub(crate) doubts: Doubts,
+    /// By how much the last known price, price of electricity and intensity were above the stale ones.
+    pub(crate) lapses: [f64; 3],
     /// With `moves.payback`: the present rates and those that are expected. Empty if no change is expected.
     pub(crate) outlook: Vec<Moment>,
     /// The value of each objective for one GB of egress.
@@ -170,6 +172,7 @@ impl PlannedCluster {
             intensity,
             electricity: rates.electricity(rates.now).map(|rate| doubts.note(RateKind::Electricity, rate)),
             doubts,
+            lapses: [0.0; 3],
             outlook: Vec::new(),
             egress,
             largest: [0; RESOURCES],
@@ -194,10 +197,13 @@ impl PlannedCluster {
                 first_of_types.push(seen);
             }
         }
+        let types = first_of_types.iter().zip(&info.node_types).map(|(seen, nodes)| (&**seen, nodes.count));
+        let types: Vec<_> = types.collect();
         if rates.looks_ahead() {
-            let types =
-                first_of_types.iter().zip(&info.node_types).map(|(seen, nodes)| (&**seen, nodes.count));
-            info.outlook = outlook(rates, &types.collect::<Vec<_>>());
+            info.outlook = outlook(rates, &types);
+        }
+        if !info.doubts.stale.is_empty() {
+            info.lapses = lapses(rates, &types);
         }
         if info.nodes.iter().any(|node| node.seen.is_added) {
             let existing = info.nodes.iter().filter(|node| !node.seen.is_added);
@@ -220,6 +226,7 @@ impl PlannedCluster {
             electricity,
             // Part of the price of a move, which is computed for each cluster.
             doubts: _,
+            lapses: _,
             outlook: _,
             // Part of the costs of dependencies, which are computed for each cluster.
             egress: _,

@@ -4,6 +4,7 @@ use qonnect_schema::documents::application::Constraints;
 use qonnect_schema::documents::placement::{Filter, Refusal};
 
 use super::raw::{Objective, Raw};
+use crate::rates::RateKinds;
 
 /// A limit on the sum of one objective over all components of an application.
 struct Limit {
@@ -70,6 +71,12 @@ impl Limits {
     /// Returns whether the cost, the power or the carbon is limited.
     pub(crate) fn on_sums(&self) -> bool {
         self.most.iter().any(Option::is_some)
+    }
+
+    /// Returns the rates that the limited objectives rest on.
+    pub(crate) fn rates(&self, pays_electricity: bool) -> RateKinds {
+        let limited = (0..LIMITS).filter(|i| self.most[*i].is_some());
+        limited.fold(RateKinds::default(), |all, i| all | TABLE[i].objective.rates(pays_electricity))
     }
 
     /// Raises the limits of some objectives to a usage, where they are below it.

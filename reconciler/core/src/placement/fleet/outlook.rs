@@ -5,7 +5,7 @@ use qonnect_schema::api::{RateKind, Trust};
 use qonnect_schema::documents::series::Varying;
 
 use super::nodes::SeenNode;
-use crate::rates::{ClusterRates, Rate, RateKinds};
+use crate::rates::{ClusterRates, MOMENTS_MAX, Rate, RateKinds};
 
 /// The most types of nodes whose prices make up the forecast of a cluster.
 const TYPES_MAX: usize = 16;
@@ -55,6 +55,21 @@ impl Doubts {
     }
 }
 
+/// Returns by how much the last known mean price, price of electricity and intensity were above those that stand in for them.
+pub(crate) fn lapses(rates: &ClusterRates<'_>, types: &[(&SeenNode, u32)]) -> [f64; 3] {
+    let (mut sum, mut nodes) = (0.0, 0.0);
+    for (seen, count) in types.iter().take(TYPES_MAX) {
+        let count = f64::from((*count).max(1));
+        sum += count * rates.lapse(|then| Some(then.price(&seen.node, seen.is_declared, then.now)));
+        nodes += count;
+    }
+    [
+        sum / f64::max(nodes, 1.0),
+        rates.lapse(|then| then.electricity(then.now)),
+        rates.lapse(|then| Some(then.intensity(then.now))),
+    ]
+}
+
 /// Returns the present rates and all that are expected; nothing if no change is. `types` has one node of each type, with their number.
 pub(crate) fn outlook(rates: &ClusterRates<'_>, types: &[(&SeenNode, u32)]) -> Vec<Moment> {
     let steps = rates.steps(&[Varying::Price, Varying::Electricity, Varying::GridIntensity]);
@@ -78,5 +93,10 @@ pub(crate) fn outlook(rates: &ClusterRates<'_>, types: &[(&SeenNode, u32)]) -> V
         let intensity = doubts.note(RateKind::GridIntensity, rates.intensity(time));
         Moment { from: time.as_millisecond(), price, electricity, intensity, unsure: doubts.unsure() }
     };
-    std::iter::once(rates.now).chain(steps).map(moment).collect()
+    let mut moments: Vec<Moment> = std::iter::once(rates.now).chain(steps).map(moment).collect();
+    // Later steps are cut off, so no gain may count on them.
+    if let Some(last) = moments.get_mut(MOMENTS_MAX) {
+        last.unsure = RateKinds::of(RateKind::ALL);
+    }
+    moments
 }

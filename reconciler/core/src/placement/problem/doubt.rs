@@ -14,6 +14,9 @@ use crate::placement::fleet::raw::{Objective, Raw};
 use crate::placement::ids::{ApplicationId, ClusterId, ComponentId};
 use crate::rates::{Power, RateKinds};
 
+/// In millionths. Like the largest term of a score, it keeps sums within `i64`.
+const LAPSE_MAX: f64 = 1e12;
+
 impl Problem {
     /// Returns the part of a move's gain that rests on guessed or stale rates, or that is not expected to last, in millionths.
     ///
@@ -28,14 +31,20 @@ impl Problem {
 
     fn uncertain(&self, id: ComponentId, (home, home_cost): (ClusterId, i64), to: ClusterId) -> i64 {
         let (here, there, scales) = (&self.clusters[home], &self.clusters[to], self.scales(id));
-        let weighted = scales.rates(here.electricity.or(there.electricity).is_some());
+        let pays_electricity = here.electricity.or(there.electricity).is_some();
+        let weighted = scales.rates(pays_electricity);
+        let stale = here.doubts.stale | there.doubts.stale;
+        if !stale.is_empty() && !(stale & self.application(id).limits.rates(pays_electricity)).is_empty() {
+            // The limit may allow this move only because a rate has ended. No gain exceeds this sum.
+            return home_cost.saturating_add(self.communication_at_home(id, home));
+        }
         let unsure = differing((here.doubts.unsure() | there.doubts.unsure()) & weighted, here, there);
         let share = scales.move_share().filter(|share| *share < MOVE_SHARE);
         let estimated = share.map_or_else(RateKinds::default, |_| {
             differing((here.doubts.estimated | there.doubts.estimated) & weighted, here, there)
         });
         let is_steady = here.outlook.is_empty() && there.outlook.is_empty();
-        if (unsure | estimated).is_empty() && is_steady {
+        if (unsure | estimated | stale).is_empty() && is_steady {
             return 0;
         }
         let (old, new) = (self.raw(id, home), self.raw(id, to));
@@ -44,7 +53,12 @@ impl Problem {
             true => 0,
             false => (scales.own(&levelled(kinds, (&old, here), (&new, there))) - cost).max(0),
         };
-        let guessed = resting_on(unsure);
+        let mut guessed = resting_on(unsure);
+        if !stale.is_empty() {
+            // The rate that has ended may have outweighed another gain, so the move has to pay at its last value too.
+            let lapsed = (self.lapse(id, &new, there) - self.lapse(id, &old, here)).clamp(0.0, LAPSE_MAX);
+            guessed = guessed.max(resting_on(unsure.without(stale)) + lapsed as i64);
+        }
         // A gain that rests on estimates has to reach the usual fifth.
         let to_a_fifth = || {
             let present = home_cost.saturating_add(self.communication_at_home(id, home));
@@ -101,6 +115,12 @@ impl Problem {
         (sum / (end - self.now) as f64) as i64
     }
 
+    /// Returns how much more a component would add on a cluster at the last known values of its stale rates.
+    fn lapse(&self, id: ComponentId, raw: &Raw, cluster: &PlannedCluster) -> f64 {
+        let factors = self.drift(id, raw, cluster).factors;
+        factors.into_iter().zip(cluster.lapses).map(|(factor, lapse)| factor * lapse).sum()
+    }
+
     /// Returns when `moves.horizon` ends.
     fn horizon(&self) -> i64 {
         self.now.saturating_add(self.fleet.moves.horizon.0.clamp(1, i64::MAX as u64 / 2) as i64)
@@ -119,6 +139,15 @@ impl Problem {
         let on_one_end = (here.guessed | there.guessed).without(here.guessed & there.guessed);
         let ranked = self.scales(id).rates(false) & RateKinds::of([RateKind::Price, RateKind::Power]);
         !((on_one_end | here.stale | there.stale) & ranked).is_empty()
+    }
+
+    /// Returns the limits that count for a component. Those that [`Self::update_limits`] has raised admit no new one.
+    pub(crate) fn limits_of(&self, id: ComponentId) -> Limits {
+        let info = self.application(id);
+        match info.limits.on_sums() && !self.runs(id) {
+            true => Limits::new(&info.source.application.spec.constraints),
+            false => info.limits,
+        }
     }
 
     /// Reads the limits of an application again. One that only seems exceeded, by an unknown rate where a component runs, rises to the

@@ -137,9 +137,9 @@ fn gather_at(state: &mut State<'_>, component: ComponentId, cluster: ClusterId) 
         asked.push(other);
     }
     let application = state.problem.components[component].application;
-    let path = state.problem.applications[application].limits.path;
-    let long = path.is_some_and(|most| state.longest_path(component, cluster) > most);
-    let over = long || state.over_limit(application).is_some();
+    let limits = state.problem.limits_of(component);
+    let long = limits.path.is_some_and(|most| state.longest_path(component, cluster) > most);
+    let over = long || limits.broken(&state.solution.used[application]).is_some();
     if over {
         state.back_to(moves);
     }

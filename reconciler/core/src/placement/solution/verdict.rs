@@ -130,7 +130,7 @@ impl State<'_> {
     /// exceeded further.
     fn within_limit(&self, component: ComponentId, cluster: ClusterId) -> bool {
         let application = self.problem.components[component].application;
-        let limits = &self.problem.applications[application].limits;
+        let limits = self.problem.limits_of(component);
         let on_sums = || {
             let (before, after) = (&self.solution.used[application], &self.with(component, Some(cluster)));
             limits.admit(before, after, self.place(component).is_some())
@@ -228,7 +228,7 @@ impl State<'_> {
         if let Some(lack) = self.solution.reserve.worse(problem, self.shift(component, cluster)) {
             return Some(Obstacle::Reserve(lack));
         }
-        let limits = &problem.application(component).limits;
+        let limits = problem.limits_of(component);
         if let Some(most) = limits.path
             && let path = self.longest_path(component, cluster)
             && path > most
@@ -263,7 +263,7 @@ impl State<'_> {
             Obstacle::Reserve(lack) => self.solution.reserve.refusal(problem, &lack),
             Obstacle::Path { path, most } => long(path, most),
             Obstacle::Limit { usage, rest } => {
-                return problem.application(component).limits.refusal(&usage, &rest);
+                return problem.limits_of(component).refusal(&usage, &rest);
             }
         })
     }
