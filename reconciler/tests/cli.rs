@@ -45,3 +45,25 @@ fn the_rates_of_a_checkout_are_listed_without_a_lead() {
     let text = String::from_utf8(output.stdout).unwrap();
     assert!(text.contains("0.2 EUR/h (146.00/month)"), "{text}");
 }
+
+#[test]
+fn a_plan_without_declared_nodes_points_to_the_snapshot() {
+    let folder = tempfile::tempdir().unwrap();
+    let header = "apiVersion: qonnect.io/v1alpha1";
+    let spec = "{objectives: {cost: 1}, components: [{name: web, manifests: [web.yaml]}]}";
+    let pods = "{metadata: {labels: {app: web}}, spec: {containers: [{name: web, image: 'web:1'}]}}";
+    let web = format!("{{selector: {{matchLabels: {{app: web}}}}, template: {pods}}}");
+    for (path, header, kind, name, spec) in [
+        ("fleet.yaml", header, "Fleet", "fleet", "{}"),
+        ("clusters/home.yaml", header, "Cluster", "home", "{tier: edge}"),
+        ("apps/shop/application.yaml", header, "Application", "shop", spec),
+        ("apps/shop/web.yaml", "apiVersion: apps/v1", "Deployment", "web", web.as_str()),
+    ] {
+        let path = folder.path().join(path);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, format!("{header}\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {spec}\n")).unwrap();
+    }
+    let output = qonnect(&["plan", folder.path().to_str().unwrap()]);
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(text.contains("no nodes are declared for home: add `--snapshot URL`"), "{output:?}");
+}

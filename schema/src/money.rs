@@ -24,10 +24,15 @@ impl<'a> Unit<'a> {
     /// Formats a cost per hour in this unit, such as `1.28 USD/month`, or `1.28/month` without a currency.
     pub fn show(self, per_hour: f64) -> String {
         match self.is_monthly {
-            true => format!("{}/month", amount(per_hour * HOURS_PER_MONTH, self.currency)),
+            true => monthly(per_hour, self.currency),
             false => format!("{}/h", amount(per_hour, self.currency)),
         }
     }
+}
+
+/// Formats a cost per hour by the month, such as `1.28 USD/month`.
+pub fn monthly(per_hour: f64, currency: Option<&str>) -> String {
+    format!("{}/month", amount(per_hour * HOURS_PER_MONTH, currency))
 }
 
 /// Formats an amount, such as `40,000 USD`, `1.28 EUR` or `0.0042`.

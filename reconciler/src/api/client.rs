@@ -206,10 +206,10 @@ impl Client {
     /// Explains an application as if none of its components were pinned.
     ///
     /// A lead of version 1 does not support that, and explains the application with its pins.
-    pub async fn explain_unpinned(&self, application: &str) -> Result<Placement, Error> {
+    pub async fn explain_unpinned(&self, application: &str) -> Result<Explanation, Error> {
         match self.explanation(application, "?unpinned=true").await {
-            Ok(explained) => Ok(explained.placement),
-            Err(_) => self.explain(application).await,
+            Ok(explained) => Ok(explained),
+            Err(_) => self.explain_in_money(application).await,
         }
     }
 

@@ -4,6 +4,7 @@ pub(super) mod connection;
 pub(super) mod decisions;
 pub(super) mod edit;
 pub(super) mod files;
+pub(super) mod gains;
 pub(super) mod multicluster;
 pub(super) mod output;
 pub(super) mod rates;

@@ -12,7 +12,7 @@ use serde_json::json;
 use crate::cli::Status;
 use crate::cli::shared::connection::Connection;
 use crate::cli::shared::edit::Checkout;
-use crate::cli::shared::{decisions, output};
+use crate::cli::shared::{decisions, gains, output};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
@@ -49,12 +49,16 @@ pub(crate) struct Args {
 pub(crate) fn run(args: Args) -> Status {
     let name: ComponentRef = args.name.parse().map_err(anyhow::Error::msg)?;
     let (application, component) = name.parts();
-    let placement = args.connection.run(async |client| Ok(client.explain_unpinned(application).await?))?;
-    let placed = decisions::component(&placement, component)?;
+    let explained = args.connection.run(async |client| Ok(client.explain_unpinned(application).await?))?;
+    let placement = &explained.placement;
+    let placed = decisions::component(placement, component)?;
     let effect = Effect::of_move(placed, placement.spec.strategy, &args.to)?;
     output::print(&format!("{} {}\n", args.name, effect.describe(&args.to)))?;
     if matches!(effect, Effect::Refused(_)) {
         return Ok(ExitCode::FAILURE);
+    }
+    if let Some(cost) = gains::cost_on(placed, &args.to, explained.currency.as_deref()) {
+        output::print(&cost)?;
     }
     let data_warning = data_warning(placed, &args.to);
     if let Some(warning) = &data_warning {

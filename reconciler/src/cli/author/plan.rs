@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use anyhow::Context;
 use clap::ValueEnum;
 use jiff::Timestamp;
-use qonnect_core::placement::{self, Report, WhatIf, difference, survive, what_if};
+use qonnect_core::placement::{self, LineChange, Report, WhatIf, difference, survive, what_if};
 use qonnect_git::checkout;
 use qonnect_schema::api::List;
 use qonnect_schema::diagnostic::{self, Severity};
@@ -124,17 +124,33 @@ pub(crate) fn run(args: Args) -> Status {
         })?;
         return Ok(ExitCode::from(u8::from(losses.iter().any(|loss| !loss.missing.is_empty()))));
     }
-    let report = match (&args.base, args.what_if.as_slice()) {
+    let mut report = match (&args.base, args.what_if.as_slice()) {
         (Some(base), _) => difference(&base_revision(&args.path, base)?, &revision, &snapshot),
         (None, []) => Report::planned(&revision, &snapshot),
         (None, changes) => what_if(&revision, &snapshot, changes)?,
     };
+    if args.snapshot.is_none() && report.count(LineChange::Unplaced) > 0 {
+        report.notes.extend(undeclared_nodes(&revision));
+    }
     output::print(&match args.output {
         Output::Text => decisions::changes(&report, output::terminal_width()),
         Output::Json => output::document(output::Format::Json, &report)?,
         Output::Markdown => decisions::markdown(&report),
     })?;
     Ok(ExitCode::from(u8::from(report.changes().next().is_some())))
+}
+
+/// Returns a note if clusters declare no nodes, because they have no room in a plan without a snapshot.
+fn undeclared_nodes(revision: &Revision) -> Option<String> {
+    let empty = revision.clusters.iter().filter(|(_, cluster)| cluster.spec.nodes.is_empty());
+    let names: Vec<&str> = empty.map(|(name, _)| name.as_str()).collect();
+    (!names.is_empty()).then(|| {
+        format!(
+            "no nodes are declared for {}: add `--snapshot URL` with the address of a lead, which knows the real nodes, \
+             or write `nodes:` in the Cluster",
+            output::name_first(&names)
+        )
+    })
 }
 
 /// Returns the checked repository. If it has errors, prints them and returns `None`.

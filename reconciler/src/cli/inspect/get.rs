@@ -23,6 +23,7 @@ mod left;
 mod moves;
 mod rates;
 mod rows;
+mod savings;
 
 use moves::MoveRow;
 use rows::Row;
@@ -37,6 +38,7 @@ Kinds:
   addresses   where callers from outside the clusters reach components
   moves       components on their way to another cluster
   rates       prices, watts and carbon intensities that plans use, with their sources
+  savings     estimated cost, energy and carbon, with moves and if nothing had moved
   data        PersistentVolumeClaims that components have left on other clusters
   revisions   commits that people pushed, with the verdict of the leads
   events      what happened, and why
@@ -53,6 +55,9 @@ Examples:
 
   # Show the rates of a cluster, with their forecasts
   qonnect get rates fog-cost -o wide
+
+  # Show what moves save in a month, and have saved so far
+  qonnect get savings
 
   # Show whether a commit was accepted, and all errors in it
   qonnect get revisions 1a2b3c4
@@ -92,6 +97,8 @@ pub(super) enum Kind {
     Moves,
     #[value(alias = "rate")]
     Rates,
+    #[value(alias = "saving")]
+    Savings,
     Data,
     #[value(alias = "revision")]
     Revisions,
@@ -108,6 +115,7 @@ pub(crate) fn run(args: Args) -> anyhow::Result<()> {
         Kind::Addresses => show::<AddressView>(&client, &args).await,
         Kind::Moves => show::<MoveRow>(&client, &args).await,
         Kind::Rates => show::<RateView>(&client, &args).await.map_err(name_older_lead),
+        Kind::Savings => savings::show(&client, &args).await,
         Kind::Data => show::<LeftClaim>(&client, &args).await,
         Kind::Revisions => show::<RevisionRecord>(&client, &args).await,
         Kind::Events => show::<Event>(&client, &args).await,

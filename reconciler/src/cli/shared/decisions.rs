@@ -10,13 +10,8 @@ use qonnect_schema::documents::application::Strategy;
 use qonnect_schema::documents::placement::{Binding, Candidate, ComponentPlacement, Score, Term};
 use qonnect_schema::{Placement, money};
 
-use super::output::{markdown_table, name_first, short, table, waiting_move};
-
-/// The unit of the terms that are money, whatever the currency is.
-const MONEY: &str = "currency/h";
-
-/// The term for the part of a gain that does not count towards a move.
-const UNCERTAIN: &str = "uncertain gain";
+use super::gains::{self, MONEY, UNCERTAIN};
+use super::output::{change, markdown_table, name_first, short, table, waiting_move};
 
 /// Longer sources get a line for each of their parts.
 const SOURCE_CHARS_MAX: usize = 48;
@@ -59,6 +54,7 @@ fn explain_component(
         (None, _) => "no cluster".into(),
     };
     let mut text = format!("{title} → {cluster}\n{}\n", reason(placement, strategy, None));
+    text.push_str(&gains::costs(placement, currency));
     if let Some(waiting) = &placement.waiting_move {
         let _ = writeln!(text, "moves {}", waiting_move(waiting, Timestamp::now()));
     }
@@ -77,14 +73,7 @@ fn explain_component(
             placement.others.iter().map(|other| candidate(other, own, strategy).to_vec()).collect();
         let _ = write!(text, "\n{}", table(&["CLUSTER", "SCORE", "WORSE BY", "REASON"], &rows, width));
     }
-    let scores =
-        placement.score.iter().chain(placement.others.iter().filter_map(|other| other.score.as_ref()));
-    if scores.flat_map(|score| &score.terms).any(|term| term.name == UNCERTAIN && term.value != 0) {
-        let _ = writeln!(
-            text,
-            "\n{UNCERTAIN}: the part of a gain that rests on a guessed or stale rate, or that is not expected to last; see `qonnect get rates`"
-        );
-    }
+    text.push_str(&gains::footnotes(placement));
     if !placement.binding.is_empty() {
         let unit = money::Unit::of(placement.binding.iter().map(|binding| binding.cost_per_hour), currency);
         let row = |binding: &Binding| {
@@ -290,13 +279,10 @@ fn cells(line: &Line) -> [String; 5] {
 fn totals(report: &Report) -> [[String; 4]; 4] {
     let (before, after) = (&report.before, &report.after);
     let row = |name: &str, before: f64, after: f64, show: &dyn Fn(f64) -> String| -> [String; 4] {
-        let change = after - before;
-        let sign = if change > 0.0 { "+" } else { "" };
-        [name.into(), show(before), show(after), format!("{sign}{}", show(change))]
+        [name.into(), show(before), show(after), change(before, after, show)]
     };
-    let unit = money::Unit::of([before.cost, after.cost], report.currency.as_deref());
     [
-        row("cost", before.cost, after.cost, &|cost| unit.show(cost)),
+        row("cost", before.cost, after.cost, &|cost| money::monthly(cost, report.currency.as_deref())),
         row("energy (kWh/h)", before.energy, after.energy, &short),
         row("carbon (gCO2e/h)", before.carbon, after.carbon, &short),
         row("round trips (ms)", before.latency, after.latency, &short),
@@ -348,6 +334,7 @@ mod tests {
             "uncertain gain +0.05\n",
             "\nuncertain gain: the part",
             "0.73 USD/month\n",
+            "estimated cost on b: 1.28 USD/month",
         ] {
             assert!(text.contains(part), "{part} is missing in\n{text}");
         }
@@ -367,7 +354,7 @@ mod tests {
         let report = Report {
             components: vec![line],
             before: Totals { placed: 1, cost: 0.02, energy: 0.5, carbon: 0.0, latency: 4.0 },
-            after: Totals { placed: 1, cost: 0.00175, energy: 0.75, carbon: 0.0, latency: 42.0 },
+            after: Totals { placed: 1, cost: 0.002, energy: 0.75, carbon: 0.0, latency: 42.0 },
             currency: Some("EUR".into()),
             tradeoffs: vec![Tradeoff {
                 applications: vec!["shop".into()],
@@ -390,10 +377,10 @@ mod tests {
 
 | Estimate | Before | After | Change |
 | --- | --- | --- | --- |
-| cost | 14.60 EUR/month | 1.28 EUR/month | -13.32 EUR/month |
-| energy (kWh/h) | 0.5 | 0.75 | +0.25 |
+| cost | 14.60 EUR/month | 1.46 EUR/month | -13.14 EUR/month (-90.0 %) |
+| energy (kWh/h) | 0.5 | 0.75 | +0.25 (+50.0 %) |
 | carbon (gCO2e/h) | 0 | 0 | 0 |
-| round trips (ms) | 4 | 42 | +38 |
+| round trips (ms) | 4 | 42 | +38 (+950.0 %) |
 
 | Lost | Components | Without a cluster |
 | --- | --- | --- |

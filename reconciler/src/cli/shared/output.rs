@@ -132,6 +132,16 @@ pub(crate) fn age(now: Timestamp, then: Timestamp) -> String {
     }
 }
 
+/// Formats a change with its sign, and in percent if that says something, such as `-3.36 USD (-3.8 %)`.
+pub(crate) fn change(before: f64, after: f64, show: &dyn Fn(f64) -> String) -> String {
+    let (change, sign) = (after - before, if after > before { "+" } else { "" });
+    let percent = 100.0 * change / before;
+    match percent.is_finite() && percent.abs() >= 0.05 {
+        true => format!("{sign}{} ({percent:+.1} %)", show(change)),
+        false => format!("{sign}{}", show(change)),
+    }
+}
+
 /// Describes a move that has not begun, such as `to fog, waits 9m longer: …`.
 pub(crate) fn waiting_move(waiting: &WaitingMove, now: Timestamp) -> String {
     let WaitingMove { to, until, message, waits_for: _ } = waiting;

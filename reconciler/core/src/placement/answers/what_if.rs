@@ -63,6 +63,8 @@ pub enum Error {
     Exchange { text: String, currency: String },
     #[error("`{0}`: only `,perDollar=NUMBER` with a number above zero may follow the edition")]
     PerDollar(String),
+    #[error("{0}. The labels of nodes do not count here: write `region:` in the Cluster")]
+    NoRegion(String),
 }
 
 /// Returns what the changes would change in a fleet where all components run as planned.
@@ -174,7 +176,11 @@ impl WhatIf {
 
     fn regions(&self, revision: &Revision) -> Result<BTreeSet<String>, Error> {
         let regions = revision.clusters.values().filter_map(|cluster| cluster.spec.region.clone());
-        self.matching("region", regions.collect())
+        let is_missing = revision.clusters.values().any(|cluster| cluster.spec.region.is_none());
+        self.matching("region", regions.collect()).map_err(|error| match is_missing {
+            true => Error::NoRegion(error.to_string()),
+            false => error,
+        })
     }
 
     /// Returns the names that match among all by which a cluster gets its grid intensity.
@@ -298,5 +304,8 @@ mod tests {
         let what_if: WhatIf = "drain cluster=b*".parse().unwrap();
         let error = what_if.apply(&mut revision, &mut SnapshotSpec::default()).unwrap_err();
         assert_eq!(error.to_string(), "`drain cluster=b*`: no cluster is called `b*`; there are a");
+        let what_if: WhatIf = "lose region=eu".parse().unwrap();
+        let error = what_if.apply(&mut revision, &mut SnapshotSpec::default()).unwrap_err();
+        assert!(error.to_string().contains("write `region:` in the Cluster"), "{error}");
     }
 }
