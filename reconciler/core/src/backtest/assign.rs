@@ -15,6 +15,9 @@ use crate::rates;
 /// No grid emits more, in gCO₂e per kWh. As in a feed, larger values and 0 are gaps.
 const INTENSITY_MAX: f64 = 2000.0;
 
+/// Larger prices are gaps, so that sums stay finite.
+const PRICE_MAX: f64 = 1e9;
+
 /// The number of columns that an error names.
 const NAMED_MAX: usize = 12;
 
@@ -41,6 +44,11 @@ pub(super) fn key(cluster: &str, rate: Varying) -> String {
     }
 }
 
+/// Returns the form in which names are compared. Tools write `DE-LU` as `DE_LU` or `de lu`.
+fn plain(name: &str) -> String {
+    name.to_lowercase().replace([' ', '_'], "-")
+}
+
 /// Returns the rates that traces give, and the currency of the result.
 pub(super) fn assign(
     revision: &Revision,
@@ -50,7 +58,7 @@ pub(super) fn assign(
     let mut by_name: BTreeMap<(Varying, String), BTreeSet<usize>> = BTreeMap::new();
     for (nth, trace) in traces.iter().enumerate() {
         for name in &trace.names {
-            by_name.entry((trace.rate, name.to_lowercase())).or_default().insert(nth);
+            by_name.entry((trace.rate, plain(name))).or_default().insert(nth);
         }
     }
     let mut currency = revision.fleet.currency().map(str::to_owned);
@@ -59,7 +67,7 @@ pub(super) fn assign(
         for (name, cluster) in &revision.clusters {
             let mut names =
                 std::iter::once(name.clone()).chain(rates::names(revision, snapshot, cluster, rate));
-            let found = names.find_map(|name| Some((by_name.get(&(rate, name.to_lowercase()))?, name)));
+            let found = names.find_map(|name| Some((by_name.get(&(rate, plain(&name)))?, name)));
             let Some((own, column)) = found else { continue };
             let own: Vec<usize> = own.iter().copied().collect();
             let timeline = match all.iter().find(|fed| fed.traces == own) {
@@ -89,8 +97,8 @@ fn join(
 ) -> Result<Timeline, Error> {
     let rate = traces[0].rate;
     let is_plausible = |value: &f64| match rate {
-        Varying::Price => *value >= 0.0,
-        Varying::Electricity => true,
+        Varying::Price => (0.0..=PRICE_MAX).contains(value),
+        Varying::Electricity => value.abs() <= PRICE_MAX,
         Varying::GridIntensity => *value > 0.0 && *value <= INTENSITY_MAX,
     };
     let mut rows: BTreeMap<i64, (Option<f64>, &Trace)> = BTreeMap::new();
@@ -131,7 +139,7 @@ fn exchange_rate(trace: &Trace, fleet: &FleetSpec, currency: &mut Option<String>
             Some((_, field)) => {
                 format!("write `currency: {to}` and `{field}: RATE` into `catalog` of fleet.yaml")
             }
-            None => format!("convert the file to {to}"),
+            None => format!("give `--exchange-rate {from}=RATE`, with the price of 1 {from} in {to}"),
         };
         Error::Currency { label: trace.label.clone(), from: from.clone(), to, advice }
     })

@@ -17,6 +17,8 @@ const RHYTHM_OF: usize = 5;
 #[derive(Debug)]
 pub(super) struct Timeline {
     rows: Vec<Row>,
+    /// The positions of the rows with a value. Without them each step of a long gap would search all of it.
+    valued: Vec<usize>,
 }
 
 /// A row with what the rows before it say. Later rows change nothing in it.
@@ -48,7 +50,9 @@ impl Timeline {
             let step = rhythm.map(|rhythm| rhythm.max(STEP_MIN)).filter(|step| HOUR % step == 0);
             Row { at, value, expires, step: step.unwrap_or(HOUR) }
         };
-        Some(Self { rows: (first..rows.len()).map(row).collect() })
+        let rows: Vec<Row> = (first..rows.len()).map(row).collect();
+        let valued = (0..rows.len()).filter(|nth| rows[*nth].value.is_some()).collect();
+        Some(Self { rows, valued })
     }
 
     /// Returns the time of the first value.
@@ -73,7 +77,7 @@ impl Timeline {
     /// Returns the feed that a lead would have: the newest value and the week before it. In a gap that feed is stale.
     pub(super) fn feed(&self, now: i64) -> Option<FeedSeries> {
         let known = &self.rows[..self.rows.partition_point(|row| row.at <= now)];
-        let newest = known.iter().rposition(|row| row.value.is_some())?;
+        let newest = *self.valued[..self.valued.partition_point(|nth| *nth < known.len())].last()?;
         let row = &known[newest];
         let gap = known.get(newest + 1).map(|gap| gap.at).into_iter().chain(row.expires).min();
         let gap = gap.unwrap_or(i64::MAX);

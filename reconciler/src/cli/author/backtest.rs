@@ -20,11 +20,13 @@ use crate::cli::shared::output::{self, Format, TextOrJson};
 
 mod chart;
 mod column;
+mod doubt;
 mod number;
 mod table;
 mod text;
 mod time;
 mod traces;
+mod unit;
 
 /// How long a backtest runs before it shows progress.
 const QUIET_FOR: Duration = Duration::from_secs(1);
@@ -100,17 +102,20 @@ pub(crate) fn run(args: Args) -> Status {
     };
     let Some(revision) = plan::revision(&args.path)? else { return Ok(ExitCode::from(2)) };
     let snapshot = plan::snapshot(args.snapshot.as_deref(), &args.connection)?;
-    let mut all = Vec::new();
+    let (mut all, mut findings) = (Vec::new(), traces::Findings::default());
     for (rate, paths) in [
         (Varying::GridIntensity, &args.carbon),
         (Varying::Electricity, &args.electricity),
         (Varying::Price, &args.prices),
     ] {
         for path in paths {
-            all.extend(traces::read(path, rate, &args.reading)?);
+            all.extend(traces::read(path, rate, &args.reading, &mut findings)?);
         }
     }
-    args.reading.check_columns(&all)?;
+    args.reading.check(&findings)?;
+    for warning in &findings.warnings {
+        eprintln!("warning: {warning}");
+    }
 
     let mut progress =
         Progress { next: Instant::now() + QUIET_FOR, is_terminal: std::io::stderr().is_terminal() };

@@ -1,4 +1,4 @@
-//! Reads from the header of a column what it is for, and its unit.
+//! Reads from the header of a column what it is for.
 
 use qonnect_schema::documents::series::Varying;
 
@@ -36,32 +36,6 @@ const ZONES: [[&str; 3]; 15] = [
     ["SI", "Slowenien", "Slovenia"],
 ];
 
-/// Currencies with their signs.
-const CURRENCIES: [(&str, Option<char>); 12] = [
-    ("AUD", None),
-    ("CAD", None),
-    ("CHF", None),
-    ("CZK", None),
-    ("DKK", None),
-    ("JPY", None),
-    ("NOK", None),
-    ("PLN", None),
-    ("SEK", None),
-    ("EUR", Some('€')),
-    ("GBP", Some('£')),
-    ("USD", Some('$')),
-];
-
-const GRAMS_PER_POUND: f64 = 453.592_37;
-
-/// The energy that a price of electricity is for.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
-pub(super) enum Per {
-    #[default]
-    Mwh,
-    Kwh,
-}
-
 /// Returns the column that names the zone of each row, if the file has one.
 pub(super) fn of_zones(header: &[String]) -> Option<usize> {
     let plain = |name: &String| name.to_lowercase().replace([' ', '_', '-'], "");
@@ -95,37 +69,4 @@ pub(super) fn has_values(header: &str, rate: Varying) -> bool {
 pub(super) fn is_usual(header: &str) -> bool {
     let header = header.to_lowercase();
     ["lca", "life cycle", "lifecycle", "day-ahead"].iter().any(|word| header.contains(word))
-}
-
-/// Returns the currency that a text names by its code or sign.
-pub(super) fn currency(text: &str) -> Option<String> {
-    let has_word = |code: &str| {
-        text.split(|c: char| !c.is_alphanumeric() && c != '-').any(|word| word.eq_ignore_ascii_case(code))
-    };
-    let named =
-        CURRENCIES.iter().find(|(code, sign)| has_word(code) || sign.is_some_and(|sign| text.contains(sign)));
-    named.map(|(code, _)| (*code).to_owned())
-}
-
-/// Returns the unit of a column for people, and the factor that gives the unit of the rate.
-pub(super) fn unit(header: &str, rate: Varying, currency: Option<&str>, per: Per) -> (String, f64) {
-    let header = header.to_lowercase().replace('₂', "2");
-    let has = |start: &str| header.split(|c: char| !c.is_alphanumeric()).any(|word| word.starts_with(start));
-    let money =
-        |per: &str| currency.map_or_else(|| format!("per {per}"), |currency| format!("{currency}/{per}"));
-    let (has_kwh, has_mwh) = (header.contains("kwh"), header.contains("mwh"));
-    let is_cent = ["ct", "cent", "cents", "c", "p", "øre", "öre"]
-        .iter()
-        .any(|cent| header.split(|c: char| !c.is_alphanumeric()).any(|word| word == *cent));
-    let is_tonne = has("tco2") || has("ton") || header.contains("t/mwh") || header.contains("t co2");
-    match rate {
-        Varying::Price => (money("h"), 1.0),
-        Varying::Electricity if has_kwh && is_cent => (format!("hundredths, {}", money("kWh")), 0.01),
-        Varying::Electricity if has_kwh || (!has_mwh && per == Per::Kwh) => (money("kWh"), 1.0),
-        Varying::Electricity => (money("MWh"), 0.001),
-        Varying::GridIntensity if has_mwh && has("lb") => ("lb/MWh".into(), GRAMS_PER_POUND / 1000.0),
-        Varying::GridIntensity if has_mwh && is_tonne && !has("kg") => ("t/MWh".into(), 1000.0),
-        Varying::GridIntensity if has_kwh && has("kg") => ("kg/kWh".into(), 1000.0),
-        Varying::GridIntensity => ("gCO2e/kWh".into(), 1.0),
-    }
 }

@@ -33,6 +33,9 @@ pub(super) fn read(cell: &str, decimal: Decimal) -> Option<f64> {
     let separators = [thousands, ' ', '\'', '’', '\u{a0}', '\u{202f}'];
     let text = cell.replace('−', "-").replace(['€', '$', '£'], "");
     let text = text.trim();
+    // Accountants write a negative number as `(5)` or `5-`.
+    let negated = text.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')).or(text.strip_suffix('-'));
+    let text = negated.map_or_else(|| text.to_owned(), |size| format!("-{}", size.trim()));
     let whole = text.split(mark).next()?;
     let groups: Vec<&str> = whole.trim_start_matches(['-', '+']).split(separators).collect();
     if let [first, rest @ ..] = groups.as_slice()
@@ -62,6 +65,8 @@ mod tests {
             ("1 234,5", None, Some(1234.5)),
             ("1.5e3", Some(1500.0), None),
             ("1,234", Some(1234.0), Some(1.234)),
+            ("(0.98)", Some(-0.98), None),
+            ("0,98-", None, Some(-0.98)),
             ("inf", None, None),
             ("1.2.3", None, None),
         ] {

@@ -13,8 +13,25 @@ const SEARCHED_MAX: usize = 1000;
 /// The most rows times columns. A year of quarter hours for 280 zones has that many.
 const CELLS_MAX: usize = 10_000_000;
 
+/// The headers of columns that count the hours of a day. With `true`, hour 1 is known to be the first; with `false`, hour 0.
+const HOURS: [(&str, Option<bool>); 11] = [
+    ("hour", None),
+    ("hr", None),
+    ("hourofday", None),
+    ("deliveryhour", None),
+    ("stunde", None),
+    ("heure", None),
+    ("hora", None),
+    ("hourending", Some(true)),
+    ("he", Some(true)),
+    ("hourbeginning", Some(false)),
+    ("hourstarting", Some(false)),
+];
+
 #[derive(Debug)]
 pub(super) struct Table {
+    /// The text above the header.
+    pub(super) title: String,
     pub(super) delimiter: char,
     pub(super) header: Vec<String>,
     pub(super) rows: Vec<Row>,
@@ -50,7 +67,7 @@ impl Row {
 
     fn has_time_and_value(&self) -> bool {
         let times = self.times();
-        let is_value = |column: usize| !times.contains(&column) && number::is_number(self.cell(column));
+        let is_value = |column: usize| times.binary_search(&column).is_err() && number::is_number(self.cell(column));
         !times.is_empty() && (0..self.cells.len()).any(is_value)
     }
 }
@@ -69,9 +86,10 @@ pub(super) fn read(bytes: &[u8]) -> anyhow::Result<Table> {
                 top[0].line
             );
         };
-        let mut header = top[at].cells.clone();
+        let (mut header, mut above) = (top[at].cells.clone(), at);
         // Some exports have a second row of the header, with the units.
         if let Some(names) = top[..at].last().filter(|_| top[at].cell(times[0]).is_empty()) {
+            above -= 1;
             for (column, unit) in
                 header.iter_mut().enumerate().filter(|(column, _)| !names.cell(*column).is_empty())
             {
@@ -89,11 +107,52 @@ pub(super) fn read(bytes: &[u8]) -> anyhow::Result<Table> {
             );
         }
         let (time, clock) = time_columns(&header, &top[sample], &times);
-        return Ok(Table { delimiter, header, rows, time, clock });
+        let title: Vec<&str> = top[..above].iter().flat_map(|row| &row.cells).map(String::as_str).collect();
+        let mut table = Table { title: title.join(" "), delimiter, header, rows, time, clock };
+        if time::parse(top[sample].cell(time)).is_some_and(|written| written.seconds.is_none()) {
+            count_hours(&mut table)?;
+        }
+        return Ok(table);
     }
     bail!(
         "none of the first {SEARCHED_MAX} rows has a time and a number; a trace has a header such as `time,DE,FR`, and rows such as `2024-01-31T18:00:00Z,380,45`"
     )
+}
+
+/// Turns a column that counts the hours of a day, if there is one, into that of the time of day.
+fn count_hours(table: &mut Table) -> anyhow::Result<()> {
+    let found = table.header.iter().enumerate().find_map(|(at, header)| {
+        let name = header.split(['(', '[']).next()?.to_lowercase().replace([' ', '_', '-'], "");
+        HOURS.iter().find(|(known, _)| *known == name).map(|(_, from_one)| (at, *from_one))
+    });
+    let Some((at, from_one)) = found else { return Ok(()) };
+    // A time of day begins its hour, unless the header says that it ends it.
+    if table.clock.is_some_and(|clock| clock != at || from_one != Some(true)) {
+        return Ok(());
+    }
+    let dates = table.time;
+    let hour = |row: &Row| row.cell(at).trim_end_matches(":00").parse::<u8>().ok();
+    let shown = table.rows.iter().find_map(|row| hour(row).filter(|hour| matches!(hour, 0 | 24)));
+    let Some(from_one) = from_one.or(shown.map(|hour| hour == 24)) else {
+        bail!(
+            "column {}: it has neither 0 nor 24, so hour 1 may begin or end at 01:00; name it `Hour beginning` or `Hour ending`",
+            table.header[at]
+        );
+    };
+    let first = u8::from(from_one);
+    for row in table.rows.iter_mut().filter(|row| time::parse(row.cell(dates)).is_some()) {
+        let Some(start) = hour(row).and_then(|hour| hour.checked_sub(first)).filter(|start| *start < 24) else {
+            bail!(
+                "line {}: `{}` is not an hour from {first} to {}; for a day with 25 hours, export times in UTC",
+                row.line,
+                row.cell(at),
+                first + 23
+            );
+        };
+        row.cells[at] = format!("{start:02}:00");
+    }
+    table.clock = Some(at);
+    Ok(())
 }
 
 /// Returns the first column of times, or one in UTC beside local times. If it has only dates, also returns that of the time of day.

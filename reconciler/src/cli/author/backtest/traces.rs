@@ -12,10 +12,11 @@ use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 use qonnect_core::backtest::Trace;
 use qonnect_schema::documents::series::Varying;
 
-use super::column::{self, Per};
 use super::number::{self, Decimal};
 use super::table::{self, Row, Table};
 use super::time::{self, Dates, Written};
+use super::unit::{self, Per, Stated};
+use super::{column, doubt};
 
 /// The largest file. A year of quarter hours for 200 zones has about 50 MiB.
 const BYTES_MAX: u64 = 64 << 20;
@@ -45,14 +46,33 @@ pub(super) struct Reading {
     /// Currency of prices, if the file does not say it [default: that of the fleet]
     #[arg(long, value_name = "CODE")]
     currency: Option<String>,
+    /// What one unit of a currency costs in that of the fleet, such as PLN=0.23; repeatable
+    #[arg(long, value_name = "CODE=RATE", value_parser = exchange_rate)]
+    exchange_rate: Vec<(String, f64)>,
 }
 
+/// What the files have shown besides their traces.
+#[derive(Debug, Default)]
+pub(super) struct Findings {
+    pub(super) warnings: Vec<String>,
+    /// The names of all columns before `--column`, in lower case.
+    names: BTreeSet<String>,
+    /// Whether `--values` has found a header.
+    has_values: bool,
+}
+
+/// The value of one column in one row.
+type Cell<'a> = (Timestamp, Option<f64>, &'a Row);
+
 impl Reading {
-    /// Fails if a `--column` has renamed nothing.
-    pub(super) fn check_columns(&self, traces: &[Trace]) -> anyhow::Result<()> {
+    /// Fails if `--column` or `--values` has found no column.
+    pub(super) fn check(&self, findings: &Findings) -> anyhow::Result<()> {
         for (column, name) in &self.column {
-            let is_used = traces.iter().any(|trace| trace.names.contains(name));
+            let is_used = findings.names.contains(&column.to_lowercase());
             ensure!(is_used, "`--column {column}={name}`: no file has a column `{column}`");
+        }
+        if let Some(text) = &self.values {
+            ensure!(findings.has_values, "`--values {text}`: no header contains this text");
         }
         Ok(())
     }
@@ -66,15 +86,26 @@ impl Reading {
     }
 }
 
-pub(super) fn read(path: &Path, rate: Varying, reading: &Reading) -> anyhow::Result<Vec<Trace>> {
+pub(super) fn read(
+    path: &Path,
+    rate: Varying,
+    reading: &Reading,
+    findings: &mut Findings,
+) -> anyhow::Result<Vec<Trace>> {
     let mut bytes = Vec::new();
     let read = std::fs::File::open(path).and_then(|file| file.take(BYTES_MAX + 1).read_to_end(&mut bytes));
     let size = read.with_context(|| format!("cannot read {}", path.display()))?;
     ensure!(size as u64 <= BYTES_MAX, "{} has more than {} MiB; divide it", path.display(), BYTES_MAX >> 20);
-    parse(&bytes, path, rate, reading).map_err(|error| anyhow!("{}: {error}", path.display()))
+    parse(&bytes, path, rate, reading, findings).map_err(|error| anyhow!("{}: {error}", path.display()))
 }
 
-fn parse(bytes: &[u8], path: &Path, rate: Varying, reading: &Reading) -> anyhow::Result<Vec<Trace>> {
+fn parse(
+    bytes: &[u8],
+    path: &Path,
+    rate: Varying,
+    reading: &Reading,
+    findings: &mut Findings,
+) -> anyhow::Result<Vec<Trace>> {
     let table = table::read(bytes)?;
     let written = timed_rows(&table)?;
     let has_numbers = |at: usize| written.iter().any(|(_, row)| number::is_number(row.cell(at)));
@@ -85,26 +116,36 @@ fn parse(bytes: &[u8], path: &Path, rate: Varying, reading: &Reading) -> anyhow:
         choose(&table, numeric.filter(|at| has_numbers(*at)).collect(), zones, rate, reading)?;
     let rows = moments(&table, &written, zones, &columns, reading)?;
 
-    let mut series: BTreeMap<(usize, &str), Vec<_>> = BTreeMap::new();
+    let mut series: BTreeMap<(usize, &str), Vec<Cell<'_>>> = BTreeMap::new();
     let mut decimal = reading.decimal;
     for (moment, row) in &rows {
         decimal = decimal.or_else(|| columns.iter().find_map(|at| number::mark(row.cell(*at))));
         for &at in &columns {
             let value = value(row.cell(at), decimal, table.delimiter)
                 .map_err(|why| anyhow!("line {}, column {}: {why}", row.line, table.header[at]))?;
-            series.entry((at, zones.map_or("", |zones| row.cell(zones)))).or_default().push((*moment, value));
+            let cells = series.entry((at, zones.map_or("", |zones| row.cell(zones)))).or_default();
+            match cells.last_mut().filter(|last| last.0 == *moment) {
+                None => cells.push((*moment, value, *row)),
+                Some(last) if last.1.is_none() => *last = (*moment, value, *row),
+                Some(last) => ensure!(
+                    value.is_none() || value == last.1,
+                    "line {}: it has the time of line {}, {moment}, but another value; remove one, give `--time-zone` if times are local, or name the column that tells them apart `Hour` or `Zone`",
+                    row.line,
+                    last.2.line
+                ),
+            }
         }
     }
 
     let file = path.file_name().unwrap_or_default().to_string_lossy();
-    // Returns the first cell of a column that says something about all rows.
-    let stated = |name: &str| {
-        let at = table.header.iter().position(|header| header.eq_ignore_ascii_case(name));
-        let mut cells = at.into_iter().flat_map(|at| rows.iter().map(move |(_, row)| row.cell(at)));
-        cells.find(|cell| !cell.is_empty()).unwrap_or_default()
-    };
-    let mut traces = Vec::new();
-    for ((at, zone), values) in series {
+    let is_describing = |at: &usize| matches!(table.header[*at].to_lowercase().as_str(), "unit" | "currency");
+    let describing: Vec<usize> = (0..table.header.len()).filter(is_describing).take(2).collect();
+    let (title, given) = (Stated::new(&table.title), reading.currency.as_deref().map(str::to_uppercase));
+    if let Some(text) = reading.values.as_deref().map(str::to_lowercase) {
+        findings.has_values |= table.header.iter().any(|header| header.to_lowercase().contains(&text));
+    }
+    let (mut traces, mut sizes) = (Vec::new(), Vec::new());
+    for ((at, zone), cells) in series {
         let header = &table.header[at];
         let mut names = column::names(if zones.is_some() { zone } else { header.as_str() });
         if zones.is_none() && main == Some(at) {
@@ -115,13 +156,22 @@ fn parse(bytes: &[u8], path: &Path, rate: Varying, reading: &Reading) -> anyhow:
                 None => names.extend(path.file_stem().map(|stem| stem.to_string_lossy().into_owned())),
             }
         }
-        let sample = rows.first().map_or("", |(_, row)| row.cell(at));
-        let described = format!("{header} {} {} {sample}", stated("unit"), stated("currency"));
-        let currency =
-            column::currency(&described).or_else(|| reading.currency.as_deref().map(str::to_uppercase));
-        let currency = currency.filter(|_| rate != Varying::GridIntensity);
-        let (unit, factor) = column::unit(&described, rate, currency.as_deref(), reading.electricity_per);
-        traces.push(Trace {
+        findings.names.extend(names.iter().map(|name| name.to_lowercase()));
+        let stated = Stated::new(&format!("{header} {}", described(&cells, at, &describing)?));
+        let currency = match rate {
+            Varying::GridIntensity => None,
+            Varying::Electricity | Varying::Price => {
+                stated.currency(&title, given.as_deref()).map_err(|why| anyhow!("column {header}: {why}"))?
+            }
+        };
+        let mut unit = stated.unit(&title, rate, currency.as_deref(), reading.electricity_per);
+        let exchange = reading.exchange_rate.iter().find(|(code, _)| Some(code) == currency.as_ref());
+        if let Some((_, price)) = exchange {
+            unit.name = format!("{} at {price}", unit.name);
+            unit.factor *= price;
+        }
+        let factor = unit.factor;
+        let trace = Trace {
             rate,
             names: reading.rename(names),
             label: if zone.is_empty() {
@@ -129,16 +179,43 @@ fn parse(bytes: &[u8], path: &Path, rate: Varying, reading: &Reading) -> anyhow:
             } else {
                 format!("{zone}: {header} of {file}")
             },
-            unit,
-            currency,
-            rows: values
-                .into_iter()
-                .map(|(moment, value)| (moment, value.map(|value| value * factor)))
-                .collect(),
-        });
+            unit: unit.name,
+            currency: currency.filter(|_| exchange.is_none()),
+            rows: cells.iter().map(|(moment, value, _)| (*moment, value.map(|value| value * factor))).collect(),
+        };
+        if unit.is_assumed && main.is_none_or(|main| main == at) {
+            sizes.push(doubt::size(&trace, factor));
+        }
+        traces.push(trace);
     }
     ensure!(!traces.is_empty(), "no column with a header has numbers");
+    // A few odd columns may be something else, such as volumes.
+    let is_odd = 2 * sizes.iter().flatten().count() >= sizes.len();
+    let doubts = sizes.into_iter().flatten().take(usize::from(is_odd)).chain(doubt::hole(&rows, rate));
+    findings.warnings.extend(doubts.map(|doubt| format!("{}: {doubt}", path.display())));
     Ok(traces)
+}
+
+/// Returns what the rows of a trace say about its unit: in the `describing` columns, and by a sign beside the value.
+fn described(cells: &[Cell<'_>], values: usize, describing: &[usize]) -> anyhow::Result<String> {
+    let mut all = Vec::new();
+    for &at in describing.iter().chain([&values]) {
+        let mut first: Option<(&str, usize)> = None;
+        for (_, _, row) in cells.iter().filter(|cell| cell.1.is_some()) {
+            let cell = row.cell(at);
+            let text = if at == values { cell.matches(unit::is_sign).next().unwrap_or("") } else { cell };
+            if !text.is_empty() {
+                let (known, line) = *first.get_or_insert((text, row.line));
+                ensure!(
+                    text.eq_ignore_ascii_case(known),
+                    "line {}: it is in `{text}`, but line {line} is in `{known}`; make a file for each unit",
+                    row.line
+                );
+            }
+        }
+        all.extend(first.map(|(text, _)| text));
+    }
+    Ok(all.join(" "))
 }
 
 /// Returns the rows that have a time. Only comments, a repeated header, and text below the last row may have none.
@@ -289,122 +366,18 @@ fn time_zone(text: &str) -> Result<TimeZone, String> {
     zone.ok_or_else(|| "write a zone such as Europe/Berlin, UTC or +01:00".to_owned())
 }
 
+fn exchange_rate(text: &str) -> Result<(String, f64), String> {
+    let read = text.split_once('=').and_then(|(code, rate)| {
+        let rate = rate.trim().parse::<f64>().ok().filter(|rate| rate.is_finite() && *rate > 0.0)?;
+        Some((code.trim().to_uppercase(), rate))
+    });
+    read.ok_or_else(|| "write CODE=RATE, such as PLN=0.23".to_owned())
+}
+
 fn pair(text: &str) -> Result<(String, String), String> {
     let (column, name) = text.rsplit_once('=').ok_or("write COLUMN=NAME, such as Germany=DE")?;
     Ok((column.trim().to_owned(), name.trim().to_owned()))
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Returns each trace as its first name and unit, and its rows in UTC, or the error.
-    fn shown(bytes: &[u8], rate: Varying, reading: &Reading) -> String {
-        let traces = match parse(bytes, Path::new("a.csv"), rate, reading) {
-            Ok(traces) => traces,
-            Err(error) => return error.to_string(),
-        };
-        let row = |(time, value): &(Timestamp, Option<f64>)| {
-            let value = value.map_or("gap".to_owned(), |value| ((value * 1e6).round() / 1e6).to_string());
-            format!("{} {value}", time.strftime("%m-%d %H:%M"))
-        };
-        let trace = |trace: &Trace| {
-            let rows: Vec<String> = trace.rows.iter().map(row).collect();
-            format!("{} in {}: {}", trace.names[0], trace.unit, rows.join(", "))
-        };
-        traces.iter().map(trace).collect::<Vec<_>>().join("\n")
-    }
-
-    fn carbon(text: &str) -> String {
-        shown(text.as_bytes(), Varying::GridIntensity, &Reading::default())
-    }
-
-    fn electricity(text: &str) -> String {
-        shown(text.as_bytes(), Varying::Electricity, &Reading::default())
-    }
-
-    #[test]
-    fn the_forms_of_spreadsheets_give_the_same_trace() {
-        let expected = "DE in gCO2e/kWh: 01-31 18:00 380.5, 01-31 19:00 1200.25, 01-31 20:00 gap";
-        let plain = "time,DE\n2024-01-31T18:00Z,380.5\n2024-01-31T19:00Z,1200.25\n2024-01-31T20:00Z,\n";
-        for text in [
-            plain,
-            "\u{feff}Grids;\r\n;\r\nZeit (UTC);DE\r\n31.01.2024 18:00;380,5\r\n31.01.2024 19:00;1.200,25\r\n31.01.2024 20:00;-\r\nSource: us",
-            "date\thour (UTC)\tDE [g/kWh]\n1/31/2024\t20:00\tn/a\n1/31/2024\t19:00\t1,200.25\n1/31/2024\t18:00\t380.5\n",
-            "\"unix\",\"DE\"\n\"1706724000\",\"380,5\"\n\"1706727600\",\"1200,25\"\n\"1706731200\",\"\"\n",
-            "Date,DE\n,kg/kWh\n2024-01-31T18:00Z,0.3805\n2024-01-31T19:00Z,1.20025\n2024-01-31T20:00Z\n",
-        ] {
-            assert_eq!(carbon(text).replace("kg/kWh", "gCO2e/kWh"), expected, "{text}");
-        }
-        let wide: Vec<u8> = format!("\u{feff}{plain}").encode_utf16().flat_map(u16::to_le_bytes).collect();
-        assert_eq!(shown(&wide, Varying::GridIntensity, &Reading::default()), expected);
-    }
-
-    #[test]
-    fn an_export_of_smard_has_the_repeated_hour_in_either_order() {
-        let header = "Datum von;Datum bis;Deutschland/Luxemburg [€/MWh] Originalauflösungen";
-        let mut rows = [
-            "27.10.2024 01:00;27.10.2024 02:00;10,5",
-            "27.10.2024 02:00;27.10.2024 03:00;20",
-            "27.10.2024 02:00;27.10.2024 03:00;-30",
-            "27.10.2024 03:00;27.10.2024 04:00;1.040",
-        ];
-        let expected =
-            "DE-LU in EUR/MWh: 10-26 23:00 0.0105, 10-27 00:00 0.02, 10-27 01:00 -0.03, 10-27 02:00 1.04";
-        assert_eq!(electricity(&format!("{header}\n{}", rows.join("\n"))), expected);
-        rows.reverse();
-        assert_eq!(electricity(&format!("{header}\n{}", rows.join("\n"))), expected);
-    }
-
-    #[test]
-    fn an_export_of_entso_e_has_an_empty_row_for_the_missing_hour() {
-        let text = "\"MTU (CET/CEST)\",\"Day-ahead Price [EUR/MWh]\",\"Currency\",\"BZN|FR\"\n\
-            \"31.03.2024 01:00 - 31.03.2024 02:00\",\"10.50\",\"EUR\"\n\
-            \"31.03.2024 02:00 - 31.03.2024 03:00\",\"\",\"\"\n\
-            \"31.03.2024 03:00 - 31.03.2024 04:00\",\"30.00\",\"EUR\"\n";
-        assert_eq!(electricity(text), "FR in EUR/MWh: 03-31 00:00 0.0105, 03-31 01:00 0.03");
-        let with_value = text.replace("\"\",\"\"", "\"20.00\",\"EUR\"");
-        assert!(electricity(&with_value).starts_with("line 3: "), "{}", electricity(&with_value));
-    }
-
-    #[test]
-    fn an_export_of_electricity_maps_gives_the_life_cycle_of_each_zone() {
-        let text = "Datetime (UTC),Country,Zone Id,Carbon Intensity gCO₂eq/kWh (direct),Carbon Intensity gCO₂eq/kWh (LCA),Low Carbon Percentage\n\
-            2024-01-01 00:00:00,Germany,DE,300,380,55\n\
-            2024-01-01 00:00:00,France,FR,20,45,95\n";
-        assert_eq!(carbon(text), "DE in gCO2e/kWh: 01-01 00:00 380\nFR in gCO2e/kWh: 01-01 00:00 45");
-        let direct = Reading { values: Some("direct".into()), ..Reading::default() };
-        assert!(
-            shown(text.as_bytes(), Varying::GridIntensity, &direct)
-                .starts_with("DE in gCO2e/kWh: 01-01 00:00 300")
-        );
-    }
-
-    #[test]
-    fn what_is_ambiguous_is_named_with_its_line_and_flag() {
-        for (text, line, flag) in [
-            ("time,DE\n01/02/2024 00:00Z,380\n", "line 2", "--dates"),
-            ("time,DE\n2024-02-01 00:00,380\n", "line 2", "--time-zone"),
-            (
-                "time;DE\n2024-02-01T00:00Z;380\n2024-02-01T01:00Z;1,234\n2024-02-01T02:00Z;3,5\n",
-                "line 3",
-                "--decimal",
-            ),
-            ("time;DE\n2024-02-01T00:00Z;3.5\n2024-02-01T01:00Z;3,5\n", "line 3", "--decimal"),
-            ("time,DE\n2024-02-01T00:00Z,380\nsoon,1\n2024-02-01T02:00Z,3\n", "line 3", "is not a time"),
-            ("time,DE\n2024-02-01T00:00Z,380,5\n", "line 2", "quotes"),
-        ] {
-            let error = carbon(text);
-            assert!(error.starts_with(line) && error.contains(flag), "{text}: {error}");
-        }
-        let reading = Reading {
-            dates: Some(Dates::DayFirst),
-            decimal: Some(Decimal::Comma),
-            time_zone: Some(time_zone("America/New_York").unwrap()),
-            electricity_per: Per::Kwh,
-            ..Reading::default()
-        };
-        let read = shown(b"time;DE\n01/02/2024 00:00;1,234\n", Varying::Electricity, &reading);
-        assert_eq!(read, "DE in per kWh: 02-01 05:00 1.234");
-    }
-}
+mod tests;
