@@ -123,8 +123,8 @@ pub struct Overrides {
 pub enum Error {
     #[error("cannot read {}", .path.display())]
     Read { path: PathBuf, source: std::io::Error },
-    #[error("{}: {source}", .path.display())]
-    Parse { path: PathBuf, source: yaml::Error },
+    #[error("{}: {why}", .path.display())]
+    Parse { path: PathBuf, why: yaml::Error },
     #[error("no {what} is given: {hint}")]
     Missing { what: &'static str, hint: &'static str },
     #[error("`sshKey` and `knownHosts` belong together: set both, or remove both")]
@@ -156,7 +156,7 @@ impl Config {
             Some(path) => {
                 let bytes =
                     std::fs::read(path).map_err(|source| Error::Read { path: path.to_owned(), source })?;
-                let failed = |source| Error::Parse { path: path.to_owned(), source };
+                let failed = |why| Error::Parse { path: path.to_owned(), why };
                 let config = yaml::from_bytes::<Self>(&bytes).map_err(failed)?;
                 (config, yaml::from_bytes(&bytes).map_err(failed)?)
             }
@@ -441,6 +441,9 @@ mod tests {
             read(&format!("data: d\nrepository: {{url: u}}\n{feeds}\n"), Overrides::default())
         };
         assert_eq!(read("electricityMaps, tokenFile: t, zones: [DE], every: 30m").unwrap().feeds.len(), 2);
+        let misspelt = read("energycharts").unwrap_err();
+        assert!(misspelt.to_string().contains("energycharts"), "{misspelt}");
+        assert!(std::error::Error::source(&misspelt).is_none(), "it would be printed twice");
         for (feed, why) in [
             ("signals", "needs the `url`"),
             ("electricityMaps", "needs a `tokenFile`"),

@@ -175,10 +175,13 @@ async fn fetch(mut round: Round) -> Round {
     let feed = round.feed().clone();
     let client = tokio::task::spawn_blocking(move || client(&feed)).await;
     let client = client.unwrap_or_else(|error| Err(error.to_string()));
+    if let Ok((_, Some(token))) = &client {
+        round.hide(token.clone());
+    }
     while let Some(request) = round.next_request() {
         sleep(request.pause).await;
         let answer = match &client {
-            Ok(client) => get(client, &request.url).await,
+            Ok((client, _)) => get(client, &request.url).await,
             Err(why) => Answer::Failed(why.clone()),
         };
         round.answered(&request, answer, Timestamp::now());
@@ -186,9 +189,9 @@ async fn fetch(mut round: Round) -> Round {
     round
 }
 
-/// Returns the client for one round. So a new token counts without a restart.
-fn client(feed: &Feed) -> Result<Client, String> {
-    let mut headers = HeaderMap::new();
+/// Returns the client for one round, and its token. So a new token counts without a restart.
+fn client(feed: &Feed) -> Result<(Client, Option<String>), String> {
+    let (mut headers, mut secret) = (HeaderMap::new(), None);
     if let Some(path) = &feed.token_file {
         let unusable = |why: String| format!("`tokenFile` {} cannot be used: {why}", path.display());
         let token = std::fs::read_to_string(path).map_err(|error| unusable(error.to_string()))?;
@@ -197,6 +200,7 @@ fn client(feed: &Feed) -> Result<Client, String> {
         let mut value = value.ok_or_else(|| unusable("it must have the token as its only line".into()))?;
         value.set_sensitive(true);
         headers.insert(name, value);
+        secret = Some(token.trim().to_owned());
     }
     let mut client = Client::builder()
         .user_agent(concat!("qonnect/", env!("CARGO_PKG_VERSION")))
@@ -207,7 +211,8 @@ fn client(feed: &Feed) -> Result<Client, String> {
     if feed.url.as_deref().and_then(|url| Url::parse(url).ok()).is_some_and(|url| is_loopback(&url)) {
         client = client.no_proxy();
     }
-    client.build().map_err(|error| format!("this lead cannot make requests: {}", root_cause(&error)))
+    let client = client.build().map_err(|error| format!("this lead cannot make requests: {}", root_cause(&error)))?;
+    Ok((client, secret))
 }
 
 async fn get(client: &Client, url: &str) -> Answer {

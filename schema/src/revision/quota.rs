@@ -13,6 +13,7 @@ use crate::units::{Bytes, Cpu};
 use crate::{Application, Cluster, Tenant, kinds};
 
 mod bounds;
+mod schedule;
 
 pub use bounds::{UNBOUNDED, Unbounded, unbounded};
 

@@ -21,6 +21,12 @@ const COUNTRIES: &str = "AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB B
 const STRONG_CURRENCIES: [&str; 4] = [DOLLAR, EURO, "GBP", "CHF"];
 const KWH_PRICE_MAX: f64 = 10.0;
 
+/// The `references.cost` that `qonnect init` writes, in dollars.
+const COST_REFERENCE: f64 = 0.015;
+
+/// An exchange rate beyond this factor changes which objective decides.
+const FAR: f64 = 3.0;
+
 pub(super) fn check_fleet(fleet: &FleetSpec, origin: Origin<'_>, findings: &mut Findings) {
     if let Some(catalog) = &fleet.catalog {
         check_catalog(catalog, fleet, origin, findings);
@@ -63,6 +69,9 @@ fn check_catalog(catalog: &Catalog, fleet: &FleetSpec, origin: Origin<'_>, findi
             .error(origin, "missing-field", "/spec/catalog", message)
             .help(format!("add `perDollar`: what one US dollar costs in `{currency}`"));
     }
+    if let Some(rate) = catalog.per_dollar.filter(|rate| currency != DOLLAR && *rate > 0.0) {
+        check_cost_reference(fleet.references.cost, rate, currency, origin, findings);
+    }
     for (field, rate, from) in
         [("perDollar", catalog.per_dollar, DOLLAR), ("perEuro", catalog.per_euro, EURO)]
     {
@@ -72,6 +81,21 @@ fn check_catalog(catalog: &Catalog, fleet: &FleetSpec, origin: Origin<'_>, findi
                 .warning(origin, "no-effect", format!("/spec/catalog/{field}"), message)
                 .help(format!("name your `currency`, or remove `{field}`"));
         }
+    }
+}
+
+/// Warns of a reference that is nearer to the usual one in dollars than to that in the currency of the fleet.
+fn check_cost_reference(cost: f64, rate: f64, currency: &str, origin: Origin<'_>, findings: &mut Findings) {
+    let distance = |usual: f64| (cost / usual).ln().abs();
+    let is_in_dollars = distance(COST_REFERENCE) < distance(COST_REFERENCE * rate).min(FAR.max(rate).ln());
+    if is_in_dollars && !(1.0 / FAR..=FAR).contains(&rate) {
+        let fitting: f64 = format!("{:.2e}", cost * rate).parse().unwrap_or(cost * rate);
+        let message = format!(
+            "`references.cost` is {cost}, which fits dollars: in `{currency}`, cost weighs {rate} times as much"
+        );
+        findings
+            .warning(origin, "out-of-range", "/spec/catalog/perDollar", message)
+            .help(format!("write `cost: {fitting}` in `references`"));
     }
 }
 

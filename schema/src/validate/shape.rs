@@ -134,6 +134,10 @@ fn report(
             let at = format!("{pointer}/{}", escape(name));
             let help = match name.contains(is_strange_space) {
                 true => Some(rewrite::NO_BREAK_SPACE.into()),
+                // In `{a: 0,9}`, the comma begins another field.
+                false if name.starts_with(|c: char| c.is_ascii_digit()) => {
+                    Some("if a decimal comma comes before it, write a point, as in `0.9`".into())
+                }
                 false => did_you_mean(name, known.iter().copied()),
             };
             let help = help.unwrap_or_else(|| format!("the fields here are {}", list(&known)));

@@ -75,6 +75,18 @@ impl Feed {
         }
     }
 
+    /// Returns the parts of `url` that may be secret: the login, the values of the query, and long parts of the path.
+    pub(super) fn secrets(&self) -> Vec<String> {
+        let rest = self.url.as_deref().and_then(|url| url.split_once("://")).unwrap_or_default().1;
+        let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
+        let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
+        let login = authority.rsplit_once('@').unwrap_or_default().0.split(':');
+        let values = query.split('&').map(|pair| pair.split_once('=').map_or(pair, |(_, value)| value));
+        let path = path.split(['/', '.']).filter(|part| part.len() >= 16);
+        // Shorter texts, such as the 2 of `v=2`, protect nothing.
+        login.chain(values).chain(path).filter(|part| part.len() >= 4).map(Into::into).collect()
+    }
+
     /// Returns the host in `url`, without a password, path or query.
     pub(super) fn host(&self) -> &str {
         let rest = self.url.as_deref().and_then(|url| url.split_once("://")).unwrap_or_default().1;

@@ -36,6 +36,10 @@ pub(super) struct Points {
     pub(super) values: BTreeMap<i64, f64>,
     /// When the provider says that they end.
     pub(super) until: Option<i64>,
+    /// The `time` and the `source` of a document, as it has them.
+    pub(super) document: Option<(Timestamp, String)>,
+    /// True if a document has values that cannot be right.
+    pub(super) has_implausible: bool,
 }
 
 pub(super) fn time(millisecond: i64) -> Timestamp {

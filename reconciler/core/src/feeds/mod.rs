@@ -5,12 +5,14 @@
 //! ```
 //!
 //! *Guarantees:* A round is recorded before its first request, so elections and restarts repeat no request. A failure changes no value.
-//! No text of a provider and no URL gets into an update, because either may contain a token.
+//! No URL and no text of a provider gets into an update, because either may contain a token. The exception is the `source` of a
+//! document, from which the secrets of its request are removed.
 
 mod config;
 mod grid;
 mod health;
 mod parse;
+mod plausible;
 mod providers;
 mod round;
 mod schedule;
@@ -19,6 +21,7 @@ mod state;
 mod tests;
 
 pub use config::{Feed, Provider};
+pub(crate) use plausible::{is_plausible, per_dollar_at_most};
 pub use providers::Request;
 pub use round::{Answer, Round};
 pub use schedule::{Zones, begin};

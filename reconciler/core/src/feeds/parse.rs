@@ -8,16 +8,11 @@ use qonnect_schema::{Signals, yaml};
 use serde_json::Value;
 
 use super::Zone;
-use super::grid::{HOUR, MINUTE, Points};
+use super::grid::{HOUR, MINUTE, Points, time};
+use super::plausible::is_plausible;
 
-/// Lignite emits about 1,200 gCO₂e per kWh. More than this is another unit, or a fault.
-const INTENSITY_MAX: f64 = 2000.0;
-
-/// The highest price in EUR per kWh that a market gives. The European auctions end at less than half of it.
-const MARKET_PRICE_MAX: f64 = 20.0;
-
-/// The highest price in any currency. It keeps sums finite.
-const PRICE_MAX: f64 = 1e9;
+/// How many characters of the `source` of a document are searched for secrets. No server takes a longer header.
+const SOURCE_READ_MAX: usize = 16 << 10;
 
 const UNREADABLE: &str = "the answer is not in the provider's format: check `url`, and proxies on the way";
 const NO_DOCUMENT: &str =
@@ -55,6 +50,7 @@ impl Format {
         &self,
         body: &[u8],
         wanted: &BTreeSet<Zone>,
+        per_dollar: f64,
         now: Timestamp,
     ) -> Parsed<Vec<(Zone, Points)>> {
         let json = || serde_json::from_slice::<Value>(body).map_err(|_| UNREADABLE);
@@ -62,7 +58,7 @@ impl Format {
             Self::EnergyCharts(zone) => (zone, energy_charts(&json()?, zone.0)?),
             Self::GreatBritain(zone, postcode) => (zone, great_britain(&json()?, postcode.as_deref())?),
             Self::ElectricityMaps(zone) => (zone, electricity_maps(&json()?, &zone.1)?),
-            Self::Signals => return signals(body, wanted, now),
+            Self::Signals => return signals(body, wanted, per_dollar, now),
         };
         Ok(vec![(zone.clone(), points)])
     }
@@ -72,13 +68,13 @@ fn energy_charts(answer: &Value, rate: Varying) -> Parsed<Points> {
     let seconds = answer["unix_seconds"].as_array().ok_or(UNREADABLE)?;
     let times = seconds.iter().map(|second| Timestamp::from_second(second.as_i64()?).ok());
     let times: Vec<i64> =
-        times.map(|time| time.map(Timestamp::as_millisecond)).collect::<Option<_>>().ok_or(UNREADABLE)?;
+        times.map(|at| at.map(Timestamp::as_millisecond)).collect::<Option<_>>().ok_or(UNREADABLE)?;
     let column = |name: &str| answer[name].as_array().filter(|values| values.len() == times.len());
     let values: Vec<Option<f64>> = if rate == Varying::Electricity {
         check_unit(answer, "eur", "/mwh")?;
         let prices = column("price").ok_or(UNREADABLE)?.iter();
         prices
-            .map(|price| Some(price.as_f64()? / 1000.0).filter(|price| price.abs() <= MARKET_PRICE_MAX))
+            .map(|price| Some(price.as_f64()? / 1000.0).filter(|price| is_plausible(rate, *price, 1.0)))
             .collect()
     } else {
         check_unit(answer, "g", "/kwh")?;
@@ -87,7 +83,7 @@ fn energy_charts(answer: &Value, rate: Varying) -> Parsed<Points> {
         measured.iter().enumerate().map(value).collect()
     };
     let values = times.iter().zip(values).filter_map(|(at, value)| Some((*at, value?)));
-    Ok(Points { step: shortest_step(&times).unwrap_or(15 * MINUTE), values: values.collect(), until: None })
+    Ok(Points { step: shortest_step(&times).unwrap_or(15 * MINUTE), values: values.collect(), ..Points::default() })
 }
 
 fn great_britain(answer: &Value, postcode: Option<&str>) -> Parsed<Points> {
@@ -107,7 +103,7 @@ fn great_britain(answer: &Value, postcode: Option<&str>) -> Parsed<Points> {
         let grams = &period["intensity"];
         Some((millisecond(&period["from"])?, intensity(&grams["actual"]).or(intensity(&grams["forecast"]))?))
     });
-    Ok(Points { step: 30 * MINUTE, values: values.collect(), until: None })
+    Ok(Points { step: 30 * MINUTE, values: values.collect(), ..Points::default() })
 }
 
 fn electricity_maps(answer: &Value, zone: &str) -> Parsed<Points> {
@@ -125,11 +121,11 @@ fn electricity_maps(answer: &Value, zone: &str) -> Parsed<Points> {
     Ok(Points {
         step: shortest_step(&times).unwrap_or(HOUR).min(HOUR),
         values: values.collect(),
-        until: None,
+        ..Points::default()
     })
 }
 
-fn signals(body: &[u8], wanted: &BTreeSet<Zone>, now: Timestamp) -> Parsed<Vec<(Zone, Points)>> {
+fn signals(body: &[u8], wanted: &BTreeSet<Zone>, per_dollar: f64, now: Timestamp) -> Parsed<Vec<(Zone, Points)>> {
     let text = std::str::from_utf8(body).map_err(|_| NO_DOCUMENT)?;
     let document = yaml::from_str::<Value>(text).map_err(|_| NO_DOCUMENT)?;
     let spec = serde_json::from_value::<Signals>(document).map_err(|_| NO_DOCUMENT)?.spec;
@@ -138,6 +134,8 @@ fn signals(body: &[u8], wanted: &BTreeSet<Zone>, now: Timestamp) -> Parsed<Vec<(
     if spec.time.as_millisecond() > now + 5 * MINUTE || until.is_some_and(|until| until <= now) {
         return Err(NOT_VALID);
     }
+    let source: String = spec.source.chars().take(SOURCE_READ_MAX).collect();
+    let document = Some((spec.time.min(time(now)), source));
     let mut all: BTreeMap<Zone, Points> = BTreeMap::new();
     let quarter = 15 * MINUTE;
     let present = now - now.rem_euclid(quarter);
@@ -146,10 +144,18 @@ fn signals(body: &[u8], wanted: &BTreeSet<Zone>, now: Timestamp) -> Parsed<Vec<(
         values.range(..=now).next_back().map(|(at, _)| at.saturating_add(step).min(now + 1))
     };
     let mut add = |zone: Zone, step: i64, mut values: BTreeMap<i64, f64>| {
-        values.retain(|_, value| is_plausible(zone.0, *value));
+        let count = values.len();
+        values.retain(|_, value| is_plausible(zone.0, *value, per_dollar));
+        let has_implausible = values.len() < count;
+        // In a series per MWh, the cheapest hours would pass for prices per kWh.
+        if has_implausible && zone.0 == Varying::Electricity {
+            values.clear();
+        }
         if wanted.contains(&zone) {
             // A name may have a plain value and several series. The last one that reaches the present gives its value and the step.
             let points = all.entry(zone).or_insert_with(|| Points { step, until, ..Points::default() });
+            points.document.clone_from(&document);
+            points.has_implausible |= has_implausible;
             if reach(step, &values) >= reach(points.step, &points.values) {
                 points.step = step;
                 points.values.remove(&present);
@@ -174,17 +180,8 @@ fn signals(body: &[u8], wanted: &BTreeSet<Zone>, now: Timestamp) -> Parsed<Vec<(
     Ok(all.into_iter().collect())
 }
 
-fn is_plausible(rate: Varying, value: f64) -> bool {
-    match rate {
-        // Providers write 0 where they have no value.
-        Varying::GridIntensity => value > 0.0 && value <= INTENSITY_MAX,
-        Varying::Electricity => value.abs() <= PRICE_MAX,
-        Varying::Price => (0.0..=PRICE_MAX).contains(&value),
-    }
-}
-
 fn intensity(value: &Value) -> Option<f64> {
-    value.as_f64().filter(|grams| is_plausible(Varying::GridIntensity, *grams))
+    value.as_f64().filter(|grams| is_plausible(Varying::GridIntensity, *grams, 1.0))
 }
 
 fn millisecond(value: &Value) -> Option<i64> {

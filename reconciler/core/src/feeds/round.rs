@@ -33,6 +33,12 @@ const ROUNDS_MAX: u32 = 4;
 /// How many zones an event names.
 pub(super) const NAMED_MAX: usize = 5;
 
+/// How many characters of the `source` of a document are shown.
+const SOURCE_MAX: usize = 80;
+
+const IMPLAUSIBLE: &str = "the document has a value that cannot be right: give electricity per kWh, not per MWh, nodes per \
+                           hour and intensities in g/kWh, and check the currency in `fleet.yaml`";
+
 const NO_VALUE: &str = "the answer has no plausible value for the present: check the provider's status, the zones, and the \
                         clock of the leader";
 
@@ -52,6 +58,10 @@ pub struct Round {
     name: String,
     feed: Feed,
     zones: BTreeSet<Zone>,
+    /// About what a dollar costs in the currency of the fleet.
+    per_dollar: f64,
+    /// What an answer may repeat, and nobody may see.
+    secrets: Vec<String>,
     /// True if the round is for new zones or settings, ahead of the schedule.
     is_early: bool,
     requests: VecDeque<Request>,
@@ -68,6 +78,7 @@ impl Round {
     pub(super) fn begin(
         (name, feed): (&str, &Feed),
         zones: BTreeSet<Zone>,
+        per_dollar: f64,
         state: &FeedState,
         status: &mut Status,
         now: Timestamp,
@@ -86,6 +97,8 @@ impl Round {
             name: name.into(),
             feed: feed.clone(),
             zones,
+            per_dollar,
+            secrets: feed.secrets(),
             is_early,
             requests,
             points: BTreeMap::new(),
@@ -103,6 +116,11 @@ impl Round {
         &self.feed
     }
 
+    /// Keeps the token of the requests out of the update.
+    pub fn hide(&mut self, token: String) {
+        self.secrets.insert(0, token);
+    }
+
     /// Returns the next request. `None`: the round can end.
     pub fn next_request(&mut self) -> Option<Request> {
         self.requests.pop_front()
@@ -111,7 +129,7 @@ impl Round {
     pub fn answered(&mut self, request: &Request, answer: Answer, now: Timestamp) {
         self.unanswered = if matches!(answer, Answer::Failed(_)) { self.unanswered + 1 } else { 0 };
         let problem = match answer {
-            Answer::Body(body) => match request.format.parse(&body, &self.zones, now) {
+            Answer::Body(body) => match request.format.parse(&body, &self.zones, self.per_dollar, now) {
                 Ok(read) => return self.keep(read),
                 Err(problem) => problem.into(),
             },
@@ -164,10 +182,14 @@ impl Round {
         };
         let dropped =
             lacking.iter().copied().filter(|zone| is_document && !series.is_empty() && is_gone(zone));
-        let dropped = dropped.cloned().collect();
+        let dropped: Vec<Zone> = dropped.cloned().collect();
 
         let mut status = state.status.clone();
-        let worst = lacking.iter().copied().max_by_key(|zone| state.get(zone).is_some());
+        // The cause of the latest outage is the news.
+        let worst = lacking.iter().copied().max_by_key(|zone| state.get(zone).map(|old| old.fetched));
+        let (had, never): (Vec<&Zone>, Vec<&Zone>) =
+            lacking.iter().copied().partition(|zone| state.get(zone).is_some());
+        status.failing = had.into_iter().chain(never.into_iter().take(ZONES_MAX)).cloned().collect();
         status.problem = worst.map(|zone| self.problem(zone)).unwrap_or_default();
         let missing: BTreeSet<&str> =
             lacking.iter().filter(|zone| state.get(zone).is_none()).map(|zone| zone.1.as_str()).collect();
@@ -187,9 +209,26 @@ impl Round {
                 room = room.checked_sub(1)?;
             }
             let series = grid::news(stored, &series);
-            Some((zone.clone(), FeedSeries { series, fetched: now, fresh_until, ..self.feed.origin(zone) }))
+            let mut fed = FeedSeries { series, fetched: now, fresh_until, ..self.feed.origin(zone) };
+            if let Some((written, source)) = &points.document {
+                fed.time = Some(*written);
+                let source = self.shown(source);
+                if !source.is_empty() {
+                    fed.source = format!("{} ({source})", fed.source);
+                }
+            }
+            Some((zone.clone(), fed))
         });
         series.collect()
+    }
+
+    /// Returns a text of a document as one short line, without secrets and without what a terminal or Markdown would act on.
+    fn shown(&self, text: &str) -> String {
+        let secrets = self.secrets.iter().filter(|secret| !secret.is_empty());
+        let text = secrets.fold(text.to_owned(), |text, secret| text.replace(secret.as_str(), "…"));
+        let words = text.split(|c: char| !c.is_alphanumeric() && !".,-/'%+…".contains(c));
+        let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+        words.join(" ").chars().take(SOURCE_MAX).collect()
     }
 
     /// Returns why the round has no values for a zone.
@@ -201,6 +240,7 @@ impl Round {
         match own {
             // A key without the forecast is refused in every round. That is not why the latest value is useless.
             Some((_, problem)) if !self.points.contains_key(zone) => problem.clone(),
+            _ if self.points.get(zone).is_some_and(|points| points.has_implausible) => IMPLAUSIBLE.into(),
             _ if count > ZONES_MAX => {
                 format!("a feed has at most {ZONES_MAX} zones: choose them with `zones`")
             }

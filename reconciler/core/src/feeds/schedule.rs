@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use jiff::{SignedDuration, Timestamp};
 use qonnect_schema::SnapshotSpec;
-use qonnect_schema::documents::series::Varying;
+use qonnect_schema::documents::series::{FeedSeries, Varying};
 use qonnect_schema::revision::Revision;
 use sha2::{Digest, Sha256};
 
 use super::config::{self, Feed, Provider};
 use super::round::Round;
 use super::state::{FeedState, FeedUpdate, Fetched, Status, Update};
-use super::{Zone, health};
+use super::{Zone, grid, health, plausible};
 use crate::rates;
 
 /// If the last round began further in the future, the clock was set back, and the times of the schedule mean nothing.
@@ -21,17 +21,19 @@ const SKEW_MAX: SignedDuration = SignedDuration::from_mins(5);
 const WAIT_MAX: SignedDuration = SignedDuration::from_hours(25);
 
 /// What the clusters of a fleet could use.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub struct Zones {
     /// The grids and bidding zones that providers are asked for.
     pub asked: BTreeSet<Zone>,
     /// All names under which a `Signals` document can give a rate to a cluster.
     pub named: BTreeSet<Zone>,
+    /// About what a dollar costs in the currency of the fleet. `None`: it names none, and prices are bounded like dollars.
+    pub per_dollar: Option<f64>,
 }
 
 impl Zones {
     pub fn of(revision: &Revision, snapshot: &SnapshotSpec) -> Self {
-        let mut zones = Self::default();
+        let mut zones = Self { per_dollar: plausible::per_dollar(&revision.fleet), ..Self::default() };
         for cluster in revision.clusters.values() {
             let grid = rates::grid_zone(revision, snapshot, cluster);
             zones.asked.extend(grid.map(|zone| (Varying::GridIntensity, zone)));
@@ -78,13 +80,27 @@ pub fn begin(
         if !running.contains(name) && is_due(&status, &asked, now) {
             status.asked = asked;
             dropped.extend(state.all().map(|(zone, _)| zone).filter(|zone| !own.contains(zone)));
-            rounds.push(Round::begin((name.as_str(), feed), own, state, &mut status, now));
+            let per_dollar = zones.per_dollar.unwrap_or(1.0);
+            rounds.push(Round::begin((name.as_str(), feed), own, per_dollar, state, &mut status, now));
         }
-        if status != state.status {
-            update.feeds.insert(name.clone(), Some(FeedUpdate { status, dropped, series: Vec::new() }));
+        let series = relicensed(feed, state, &dropped);
+        if status != state.status || !series.is_empty() {
+            update.feeds.insert(name.clone(), Some(FeedUpdate { status, dropped, series }));
         }
     }
     (update, rounds)
+}
+
+/// Returns the series for which `publish` has changed, without new values. That must not wait for the provider.
+fn relicensed(feed: &Feed, state: &FeedState, dropped: &[Zone]) -> Vec<(Zone, FeedSeries)> {
+    let changed = state.all().filter_map(|(zone, stored)| {
+        let is_open = feed.origin(&zone).is_open;
+        (is_open != stored.is_open && !dropped.contains(&zone)).then(|| {
+            let series = grid::news(Some(&stored.series), &stored.series);
+            (zone, FeedSeries { series, is_open, ..FeedSeries::clone(stored) })
+        })
+    });
+    changed.collect()
 }
 
 fn is_due(status: &Status, asked: &str, now: Timestamp) -> bool {

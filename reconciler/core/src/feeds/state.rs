@@ -2,7 +2,7 @@
 //!
 //! The leader decides about schedules and events, and the log holds the result. So these rules can change without a new level.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use jiff::Timestamp;
@@ -42,10 +42,20 @@ pub(super) struct Status {
     pub(super) problem: String,
     /// Since when there are zones for which the feed has never delivered, and their names.
     pub(super) missing: Option<(Timestamp, String)>,
+    /// The zones for which the last round has given no values.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) failing: BTreeSet<Zone>,
     /// What the last event has said.
     pub(super) health: Health,
-    /// True if an event has said that the outage has lasted so long that the catalog counts.
-    pub(super) is_given_up: bool,
+    /// The zones whose outage an event has reported.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) told: BTreeSet<Zone>,
+    /// The causes that events have named for this outage, and when.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) causes: Vec<(Timestamp, String)>,
+    /// When an event has last said that an outage has lasted so long that the catalog counts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) given_up: Option<Timestamp>,
 }
 
 /// The state of a feed, from the best to the worst.

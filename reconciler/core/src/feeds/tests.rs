@@ -14,6 +14,9 @@ use crate::knowledge::{Change, Command, Knowledge, Level};
 use crate::rates::stale_since;
 use crate::testing::{at, revision};
 
+mod documents;
+mod outages;
+
 /// 2027-01-15T08:00:00Z.
 const START: i64 = 1_800_000_000;
 const HOUR: i64 = 3600;
@@ -42,7 +45,7 @@ impl Leader {
         let asked: BTreeSet<Zone> = zones.iter().map(|(rate, name)| (*rate, (*name).to_owned())).collect();
         Self {
             feeds: providers.iter().map(feed).collect(),
-            zones: Zones { named: asked.clone(), asked },
+            zones: Zones { named: asked.clone(), asked, per_dollar: None },
             knowledge: Knowledge::default(),
             now: at(START),
             requests: Vec::new(),
@@ -383,7 +386,7 @@ fn a_document_gives_plain_values_and_series_of_bounded_size_before_later_feeds()
     assert_eq!(zones.map(|(rate, zone)| leader.value(rate, zone)), [0.5, -0.01, 107.0, 300.0].map(Some));
     assert_eq!(leader.series(Price, "unknown"), None);
     let feed = leader.series(GridIntensity, "DE").unwrap();
-    assert_eq!((feed.source.as_str(), feed.fresh_until), ("Signals at rates.test", at(START + 2 * HOUR)));
+    assert_eq!((feed.source.as_str(), feed.fresh_until), ("Signals at rates.test (…)", at(START + 2 * HOUR)));
     assert_eq!((feed.series.step, feed.series.values.len()), (Span::from_secs(900), 408));
     assert!(leader.reasons().is_empty(), "{:?}", leader.knowledge.events);
 }

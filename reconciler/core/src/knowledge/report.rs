@@ -82,7 +82,11 @@ impl Knowledge {
         };
         let after = Arc::new(after);
         Arc::make_mut(&mut self.clusters).insert(cluster.into(), after.clone());
-        let details = self.details_after(cluster, report);
+        let mut details = self.details_after(cluster, report);
+        // Prices from the future would never become stale. Only here is `now` the time at which the report was received.
+        if let Some(prices) = details.prices.as_mut().filter(|prices| prices.time > self.now) {
+            Arc::make_mut(prices).time = self.now;
+        }
         self.keep_details(cluster, Some(&details).filter(|details| **details != Details::default()));
         self.remember_finished(&report.details);
         self.tell_of_components(cluster, &before.components, &after.components);

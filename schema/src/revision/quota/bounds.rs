@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::schedule::starts_within;
 use crate::documents::application::Component;
 use crate::documents::cluster::DeclaredNode;
 use crate::layout::label::QONNECT;
@@ -35,8 +36,6 @@ const STARTS_PODS: [(&str, &[&str]); 5] = [
     ("batch", &["cronjobs", "jobs"]),
     ("rbac.authorization.k8s.io", &["rolebindings", "roles"]),
 ];
-
-const HOUR_SECS: u64 = 60 * 60;
 
 /// Why the documents do not tell how many pods an object leads to.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -143,25 +142,7 @@ pub(super) fn runs(cron_job: &Value) -> Option<u64> {
         return Some(1);
     }
     let deadline_secs = spec["jobTemplate"]["spec"]["activeDeadlineSeconds"].as_u64()?;
-    Some((deadline_secs / gap_secs(spec["schedule"].as_str().unwrap_or_default())).saturating_add(1))
-}
-
-/// Returns a time that at least lies between two starts of a schedule.
-fn gap_secs(schedule: &str) -> u64 {
-    let mut fields = schedule.split_whitespace();
-    let (minute, hour) = (fields.next().unwrap_or_default(), fields.next().unwrap_or_default());
-    let is_fixed = |field: &str| field.parse::<u8>().is_ok();
-    let step = minute.strip_prefix("*/").and_then(|step| step.parse::<u64>().ok()).filter(|step| *step > 0);
-    match (minute, step) {
-        ("@every", _) => 1,
-        ("@hourly", _) => HOUR_SECS,
-        // The day on which summer time begins has 23 hours.
-        _ if minute.starts_with('@') || (is_fixed(minute) && is_fixed(hour)) => 23 * HOUR_SECS,
-        _ if is_fixed(minute) => HOUR_SECS,
-        // The last step of an hour is the shortest.
-        (_, Some(step)) => 60 * (59 % step + 1),
-        (_, None) => 60,
-    }
+    Some(starts_within(spec["schedule"].as_str().unwrap_or_default(), deadline_secs))
 }
 
 /// Returns whether an object gives pods the right to start others.
@@ -196,27 +177,4 @@ fn writes_workloads(rule: &Value) -> bool {
         && STARTS_PODS
             .iter()
             .any(|&(group, resources)| has("apiGroups", &[group]) && has("resources", resources))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_gap_of_a_schedule_is_never_longer_than_the_real_one() {
-        for (schedule, minutes) in [
-            ("* * * * *", 1),
-            ("0,1 * * * *", 1),
-            ("*/15 * * * *", 15),
-            ("*/7 * * * *", 4),
-            ("*/90 * * * *", 60),
-            ("*/0 * * * *", 1),
-            ("5 */2 * * *", 60),
-            ("0 2 * * 6", 23 * 60),
-            ("@daily", 23 * 60),
-            ("", 1),
-        ] {
-            assert_eq!(gap_secs(schedule), minutes * 60, "{schedule}");
-        }
-    }
 }

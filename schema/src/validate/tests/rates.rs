@@ -85,6 +85,19 @@ fn wrong_settings_of_the_fleet_say_what_to_write() {
 }
 
 #[test]
+fn a_cost_reference_in_dollars_is_noticed_in_another_currency() {
+    let fleet = |rate: &str, cost: &str| {
+        let catalog = format!("catalog: {{edition: 2026-12, currency: JPY, perDollar: {rate}}}");
+        with(&format!("{catalog}, references: {{cost: {cost}}}"), "", "")
+    };
+    says(&fleet("150", "0.015"), "Warning /spec/catalog/perDollar", "`cost: 2.25`");
+    is_silent(&fleet("150", "2.25"));
+    is_silent(&fleet("0.9", "0.015"));
+    let found = outside_of_applications(&fleet("0,9", "0.015"));
+    assert!(found.iter().any(|found| found.line().contains("decimal comma")), "{found:#?}");
+}
+
+#[test]
 fn wrong_settings_of_a_cluster_say_what_to_write() {
     for (cluster, start, words) in [
         ("country: de", "Error /spec/country", "write `DE`"),

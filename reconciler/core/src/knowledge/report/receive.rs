@@ -7,10 +7,12 @@ use std::sync::Arc;
 use qonnect_schema::api::{EventSeverity, Report, ReportedEvent};
 use qonnect_schema::documents::details::Details;
 use qonnect_schema::documents::placement::ComponentPlacement;
+use qonnect_schema::documents::series::Varying;
 use qonnect_schema::features::{Feature, Features};
 use qonnect_schema::layout::is_for_all;
 use qonnect_schema::{ComponentRef, Placement};
 
+use crate::feeds::{is_plausible, per_dollar_at_most};
 use crate::knowledge::{Change, Knowledge};
 
 /// The most addresses of nodes in each list. Agents report three.
@@ -128,11 +130,13 @@ fn has_copy(placement: &Placement, component: &str, cluster: &str) -> bool {
     if is_for_all(component) { all.values().any(is_here) } else { all.get(component).is_some_and(is_here) }
 }
 
-/// Cuts lists of addresses and prices, and makes offers unknown that are too large.
+/// Cuts lists of addresses and prices, drops prices that cannot be right, and makes offers unknown that are too large.
 fn limit(details: &mut Details) {
     details.node_addresses.truncate(ADDRESSES_MAX);
     details.internal_addresses.truncate(ADDRESSES_MAX);
     if let Some(prices) = details.prices.as_mut().map(Arc::make_mut) {
+        let per_dollar = per_dollar_at_most(&prices.currency);
+        prices.nodes.retain(|_, millionths| is_plausible(Varying::Price, *millionths as f64 / 1e6, per_dollar));
         let nodes = std::mem::take(&mut prices.nodes).into_iter();
         prices.nodes = nodes.filter(|(name, _)| name.len() <= NODE_NAME_BYTES_MAX).take(PRICES_MAX).collect();
         // A text that is no code of a currency must not become one by being cut.
@@ -294,6 +298,17 @@ mod tests {
         assert!(knowledge.details["a"].offers.is_some());
         send(&mut knowledge, "a", report(1, 3, details()));
         assert!(knowledge.details["a"].offers.is_none());
+    }
+
+    #[test]
+    fn a_price_is_neither_from_the_future_nor_beyond_belief() {
+        for (currency, kept) in [("USD", 1), ("JPY", 2)] {
+            let nodes = [("a".to_owned(), 100_000), ("b".into(), 5_000_000_000), ("c".into(), u64::MAX)];
+            let prices = MeasuredPrices { time: Timestamp::MAX, currency: currency.into(), nodes: nodes.into() };
+            let knowledge = reported(Details { prices: Some(Arc::new(prices)), ..details() });
+            let prices = knowledge.details["a"].prices.as_ref().unwrap();
+            assert_eq!((prices.time, prices.nodes.len()), (knowledge.now, kept), "{currency}");
+        }
     }
 
     #[test]
