@@ -191,6 +191,7 @@ impl Round {
             lacking.iter().copied().partition(|zone| state.get(zone).is_some());
         status.failing = had.into_iter().chain(never.into_iter().take(ZONES_MAX)).cloned().collect();
         status.problem = worst.map(|zone| self.problem(zone)).unwrap_or_default();
+        status.failing.retain(|zone| !dropped.contains(zone));
         let missing: BTreeSet<&str> =
             lacking.iter().filter(|zone| state.get(zone).is_none()).map(|zone| zone.1.as_str()).collect();
         let since = status.missing.take().map_or(now, |(since, _)| since.min(now));

@@ -74,12 +74,13 @@ pub fn begin(
         if known.is_none() && own.is_empty() {
             continue;
         }
-        let (mut status, mut dropped) = (Status { rank, ..state.status.clone() }, Vec::new());
+        let (mut status, mut dropped) = (Status { rank, ..state.status.clone() }, Vec::<Zone>::new());
         update.notices.extend(health::check(name, state, &mut status, now));
         let asked = digest(feed, &own);
         if !running.contains(name) && is_due(&status, &asked, now) {
             status.asked = asked;
             dropped.extend(state.all().map(|(zone, _)| zone).filter(|zone| !own.contains(zone)));
+            status.failing.retain(|zone| !dropped.contains(zone));
             let per_dollar = zones.per_dollar.unwrap_or(1.0);
             rounds.push(Round::begin((name.as_str(), feed), own, per_dollar, state, &mut status, now));
         }
