@@ -61,7 +61,8 @@ fn a_plan_without_declared_nodes_points_to_the_snapshot() {
     ] {
         let path = folder.path().join(path);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-        std::fs::write(path, format!("{header}\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {spec}\n")).unwrap();
+        std::fs::write(path, format!("{header}\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {spec}\n"))
+            .unwrap();
     }
     let output = qonnect(&["plan", folder.path().to_str().unwrap()]);
     let text = String::from_utf8_lossy(&output.stdout);

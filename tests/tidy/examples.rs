@@ -27,8 +27,13 @@ fn every_schema_that_an_example_names_exists() {
         // The files of the testbed are used at the root of a repository.
         let file = repository().join(source.path.replace("/testbed/", "/"));
         let folder = file.parent().expect("a file lies in a folder");
+        // The folder itself may exist only in the testbed, so `..` is not left to the file system.
+        let exists = |schema: &str| {
+            let up = folder.ancestors().nth(schema.matches("../").count());
+            up.is_some_and(|up| up.join(schema.trim_start_matches("../")).is_file())
+        };
         match named {
-            Some(schema) if folder.join(schema).is_file() => {}
+            Some(schema) if exists(schema) => {}
             Some(schema) => findings.push(format!("{}: {schema} is not there", source.path)),
             None if source.text.contains("apiVersion: qonnect.io/") => {
                 findings.push(format!("{}: names no schema", source.path));

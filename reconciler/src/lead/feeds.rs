@@ -211,7 +211,8 @@ fn client(feed: &Feed) -> Result<(Client, Option<String>), String> {
     if feed.url.as_deref().and_then(|url| Url::parse(url).ok()).is_some_and(|url| is_loopback(&url)) {
         client = client.no_proxy();
     }
-    let client = client.build().map_err(|error| format!("this lead cannot make requests: {}", root_cause(&error)))?;
+    let client =
+        client.build().map_err(|error| format!("this lead cannot make requests: {}", root_cause(&error)))?;
     Ok((client, secret))
 }
 

@@ -1,11 +1,9 @@
-//! The settings of the built-in catalog of rates, and the currency of a fleet.
+//! The settings of the built-in catalog of rates.
 
 use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use super::fleet::FleetSpec;
 
 /// The currency of the catalog.
 pub const DOLLAR: &str = "USD";
@@ -46,23 +44,5 @@ impl fmt::Display for Edition {
         f.write_str(match self {
             Self::December2026 => "2026-12",
         })
-    }
-}
-
-impl FleetSpec {
-    /// Returns the currency of all prices. `None`: the fleet has never named one.
-    pub fn currency(&self) -> Option<&str> {
-        let Some(catalog) = &self.catalog else { return self.currency.as_deref() };
-        catalog.currency.as_deref().or(self.currency.as_deref()).or(Some(DOLLAR))
-    }
-
-    /// Returns what one unit of a currency costs in that of the fleet, if that is known. A fleet without a currency takes prices as they are.
-    pub fn exchange_rate(&self, from: &str) -> Option<f64> {
-        match from {
-            _ if self.currency().is_none_or(|own| own == from) => Some(1.0),
-            DOLLAR => self.catalog.as_ref()?.per_dollar,
-            EURO => self.catalog.as_ref()?.per_euro,
-            _ => None,
-        }
     }
 }

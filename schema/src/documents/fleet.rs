@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::approval::Approval;
-use super::catalog::Catalog;
+use super::catalog::{Catalog, DOLLAR, EURO};
 use super::document;
 use super::kind::KindEntry;
 use super::maintenance::Maintenance;
@@ -72,6 +72,24 @@ pub struct FleetSpec {
     /// Times at which clusters are drained for maintenance.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub maintenance: Vec<Maintenance>,
+}
+
+impl FleetSpec {
+    /// Returns the currency of all prices. `None`: the fleet has never named one.
+    pub fn currency(&self) -> Option<&str> {
+        let Some(catalog) = &self.catalog else { return self.currency.as_deref() };
+        catalog.currency.as_deref().or(self.currency.as_deref()).or(Some(DOLLAR))
+    }
+
+    /// Returns what one unit of a currency costs in that of the fleet, if that is known. A fleet without a currency takes prices as they are.
+    pub fn exchange_rate(&self, from: &str) -> Option<f64> {
+        match from {
+            _ if self.currency().is_none_or(|own| own == from) => Some(1.0),
+            DOLLAR => self.catalog.as_ref()?.per_dollar,
+            EURO => self.catalog.as_ref()?.per_euro,
+            _ => None,
+        }
+    }
 }
 
 /// The oldest and the newest version of Kubernetes in the fleet.

@@ -54,6 +54,9 @@ pub struct FeedSeries {
     pub currency: Option<String>,
     /// When the provider last gave values.
     pub fetched: Timestamp,
+    /// The `time` of the document that the values are from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time: Option<Timestamp>,
     /// From this time on the series is stale, also if its forecast reaches further.
     pub fresh_until: Timestamp,
 }

@@ -99,6 +99,14 @@ fn a_guessed_price_draws_no_component_and_drives_none_out() {
 }
 
 #[test]
+fn a_component_without_room_beside_a_guess_goes_to_the_cheapest_cluster() {
+    let cheapest =
+        "      c: {tier: fog, defaults: {price: 0.1}, nodes: [{name: n, cpu: 4, memory: 8Gi}]}\n    signals:";
+    let scenario = pair("{}", ["", "defaults: {price: 0.5}"], "", COST).replace("    signals:", cheapest);
+    assert_eq!(place(&scenario.replacen("cpu: 4", "cpu: 500m", 1)), "c");
+}
+
+#[test]
 fn a_known_gain_moves_a_component_beside_a_guess() {
     let clusters = ["defaults: {energy: 0.01}", "defaults: {energy: 0.001, price: 0.9}"];
     assert_eq!(place(&pair("{}", clusters, "", "objectives: {energy: 1, cost: 1}")), "b");

@@ -84,9 +84,11 @@ fn a_plan_lists_its_assumptions() {
     assert_eq!(
         notes[1..],
         [
-            "the price of nodes is unknown for c: the fleet's default of 1 per hour counts",
-            "the PUE is unknown for a, b, c: the fleet's default of 1.5 counts",
-            "the grid intensity is unknown for south: the fleet's default of 400 gCO2e/kWh counts",
+            "the price of nodes is unknown for c: write `defaults: {price: PER_NODE_HOUR}` in clusters/c.yaml, or for \
+             machines of your own `electricity: {price: PER_KWH}`",
+            "the PUE is unknown for a, b, c: write the site's figure, such as `pue: 1.2`, in clusters/a.yaml",
+            "the grid intensity is unknown for b, c: write `catalog: {edition: 2026-12}` in fleet.yaml, and write its \
+             country, such as `country: DE`, in clusters/b.yaml",
         ]
     );
 }

@@ -13,7 +13,7 @@ fuzz_target!(|bytes: &[u8]| {
     let now = Timestamp::from_second(1_800_000_000).expect("it is in 2027");
     let grids = ["DE", "GB", "GB-RG10"].map(|zone| (Varying::GridIntensity, zone.to_owned()));
     let asked: BTreeSet<_> = grids.into_iter().chain([(Varying::Electricity, "DE-LU".to_owned())]).collect();
-    let zones = Zones { named: asked.clone(), asked };
+    let zones = Zones { named: asked.clone(), asked, per_dollar: None };
     for provider in [Provider::EnergyCharts, Provider::GreatBritain, Provider::ElectricityMaps, Provider::Signals] {
         let mut fetched = Fetched::default();
         let (update, rounds) = begin(&[Feed::new(provider)], &zones, &fetched, &BTreeSet::new(), now);

@@ -60,7 +60,7 @@ impl Replay {
 
     fn observe(&mut self, next: SnapshotSpec) {
         match Touched::between((&self.revision, &self.snapshot), (&self.revision, &next)) {
-            Some(touched) => drop(self.planner.update(&self.revision, &next, &touched)),
+            Some(touched) => self.planner.replay(&self.revision, &next, &touched),
             None => self.planner = Planner::new(&self.revision, &next),
         }
         self.snapshot = next;

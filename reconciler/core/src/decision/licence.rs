@@ -53,7 +53,7 @@ mod tests {
             withheld: &Default::default(),
         };
         let draft = decide(&input, &mut Rendered::default()).unwrap();
-        let binding = Binding { filter: Filter::Tier, cluster: "b".into(), gain: 1, cost_per_hour: 0.1234 };
+        let binding = Binding { filter: Filter::Tier, cluster: "b".into(), gain: 1, cost_per_hour: 12.34 };
         let bindings = Bindings::from([("shop/web".into(), vec![binding])]);
         let report = Report::new(&revision, &snapshot, &plan);
         let text = pull_request_body(&draft, &deployed, &report, &bindings, &revision.fleet.branches);
@@ -73,7 +73,7 @@ mod tests {
         for is_open in [true, false] {
             let (file, text) = published(is_open);
             assert!(file.contains("others:") && file.contains("score:") == is_open, "{file}");
-            for figure in ["gCO2e", "0.1234", "next best"] {
+            for figure in ["gCO2e", "12.34", "next best"] {
                 assert_eq!(text.contains(figure), is_open, "{figure} in {text}");
             }
         }

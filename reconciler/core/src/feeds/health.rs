@@ -91,8 +91,9 @@ pub(super) fn check(feed: &str, state: &FeedState, status: &mut Status, now: Tim
 }
 
 fn has_new_cause(status: &Status, now: Timestamp) -> bool {
-    let is_other =
-        |(at, cause): &(Timestamp, String)| *cause != status.problem && now.duration_since(*at) >= CAUSE_PAUSE;
+    let is_other = |(at, cause): &(Timestamp, String)| {
+        *cause != status.problem && now.duration_since(*at) >= CAUSE_PAUSE
+    };
     !status.problem.is_empty() && status.causes.len() < CAUSES_MAX && status.causes.iter().all(is_other)
 }
 

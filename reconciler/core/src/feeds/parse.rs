@@ -83,7 +83,11 @@ fn energy_charts(answer: &Value, rate: Varying) -> Parsed<Points> {
         measured.iter().enumerate().map(value).collect()
     };
     let values = times.iter().zip(values).filter_map(|(at, value)| Some((*at, value?)));
-    Ok(Points { step: shortest_step(&times).unwrap_or(15 * MINUTE), values: values.collect(), ..Points::default() })
+    Ok(Points {
+        step: shortest_step(&times).unwrap_or(15 * MINUTE),
+        values: values.collect(),
+        ..Points::default()
+    })
 }
 
 fn great_britain(answer: &Value, postcode: Option<&str>) -> Parsed<Points> {
@@ -125,7 +129,12 @@ fn electricity_maps(answer: &Value, zone: &str) -> Parsed<Points> {
     })
 }
 
-fn signals(body: &[u8], wanted: &BTreeSet<Zone>, per_dollar: f64, now: Timestamp) -> Parsed<Vec<(Zone, Points)>> {
+fn signals(
+    body: &[u8],
+    wanted: &BTreeSet<Zone>,
+    per_dollar: f64,
+    now: Timestamp,
+) -> Parsed<Vec<(Zone, Points)>> {
     let text = std::str::from_utf8(body).map_err(|_| NO_DOCUMENT)?;
     let document = yaml::from_str::<Value>(text).map_err(|_| NO_DOCUMENT)?;
     let spec = serde_json::from_value::<Signals>(document).map_err(|_| NO_DOCUMENT)?.spec;

@@ -7,6 +7,7 @@ use qonnect_schema::documents::application::Strategy;
 use qonnect_schema::revision::Revision;
 use qonnect_schema::{Cluster, SnapshotSpec};
 
+use super::answers::rates::UnknownRate;
 use super::ids::{ClusterId, ComponentId};
 use super::outcome;
 use super::plan::{ApplicationPlan, OTHERS_MAX, Plan};
@@ -24,6 +25,9 @@ const EFFORT_WHOLE: usize = 128;
 
 /// The number of large neighbourhoods that are tried for each component after a change.
 const EFFORT_CHANGE: usize = 2;
+
+/// A backtest of more components tries no large neighbourhoods, which would take four fifths of its time.
+const REPLAYED_IN_FULL_MAX: usize = 20;
 
 /// The number of components without a place that are tried again after a change. In a fleet that is full for thousands of components,
 /// most changes make room for none of them.
@@ -87,6 +91,11 @@ impl Planner {
         self.problem.names.contains_key(name).then(|| self.application(name, usize::MAX))
     }
 
+    /// Returns the guessed and stale rates that users have to be told about.
+    pub(crate) fn unknown_rates(&self) -> BTreeSet<UnknownRate> {
+        self.problem.unknown_rates()
+    }
+
     /// Returns the value of the plan, and a bound that no plan is below.
     pub fn quality(&mut self) -> Quality {
         bound::quality(&State { problem: &self.problem, solution: &mut self.solution })
@@ -102,7 +111,7 @@ impl Planner {
         snapshot: &SnapshotSpec,
         touched: &Touched,
     ) -> BTreeMap<String, Option<ApplicationPlan>> {
-        let names = self.update(revision, snapshot, touched);
+        let names = self.update(revision, snapshot, touched, Effort::Rounds(EFFORT_CHANGE));
         let plan = |name: String| {
             let known = self.problem.names.contains_key(&name);
             let plan = known.then(|| self.application(&name, OTHERS_MAX));
@@ -111,12 +120,19 @@ impl Planner {
         names.into_iter().map(plan).collect()
     }
 
-    /// Does the same as [`Self::replan`], but returns only the names of the applications.
-    pub(crate) fn update(
+    /// Does the same as [`Self::replan`] for one of the thousands of steps of a backtest, and builds no scores.
+    pub(crate) fn replay(&mut self, revision: &Revision, snapshot: &SnapshotSpec, touched: &Touched) {
+        let rounds = if self.problem.components.len() <= REPLAYED_IN_FULL_MAX { EFFORT_CHANGE } else { 0 };
+        self.update(revision, snapshot, touched, Effort::Rounds(rounds));
+    }
+
+    /// Plans again what a change touches, and returns the names of the applications.
+    fn update(
         &mut self,
         revision: &Revision,
         snapshot: &SnapshotSpec,
         touched: &Touched,
+        effort: Effort,
     ) -> BTreeSet<String> {
         self.problem.now = snapshot.now.as_millisecond();
         let mut dirty = self.postponed();
@@ -147,9 +163,9 @@ impl Planner {
         }
         self.widen(&mut dirty);
         let components: Vec<ComponentId> = dirty.into_iter().collect();
-        self.solve(&components, Effort::Rounds(EFFORT_CHANGE));
+        self.solve(&components, effort);
         names.extend(components.iter().map(|component| self.problem.application(*component).name.clone()));
-        names.extend(self.divide_packed(revision, snapshot, &components, Effort::Rounds(EFFORT_CHANGE)));
+        names.extend(self.divide_packed(revision, snapshot, &components, effort));
         for component in self.solution.look() {
             names.insert(self.problem.application(component).name.clone());
         }

@@ -41,11 +41,18 @@ impl ClusterRates<'_> {
         let is_off = self.edition().is_none();
         match kind {
             _ if is_off && is_listed => switch_on,
-            RateKind::Price => write(
-                "`defaults: {price: PER_NODE_HOUR}`, or for machines of your own `electricity: {price: PER_KWH}`,",
-            ),
+            RateKind::Price => match self.measured_prices() {
+                Some(prices) if self.fleet.exchange_rate(&prices.currency).is_none() => format!(
+                    "its agent reads prices in {}, for which `catalog` in fleet.yaml has no `perDollar` or `perEuro`",
+                    prices.currency
+                ),
+                _ => format!(
+                    "{}, or for machines of your own `electricity: {{price: PER_KWH}}`",
+                    write("`defaults: {price: PER_NODE_HOUR}`")
+                ),
+            },
             RateKind::Power => write("`power: {idleWatts: WATTS, maxWatts: WATTS}`"),
-            RateKind::Pue => write("`pue: 1.2`, or the site's own figure,"),
+            RateKind::Pue => write("the site's figure, such as `pue: 1.2`,"),
             RateKind::Electricity if self.fleet.exchange_rate(EURO).is_none() => {
                 format!(
                     "{}, or give the leads a feed and write `catalog.perEuro` in fleet.yaml",

@@ -83,7 +83,7 @@ impl<'a, T> Rate<'a, T> {
         match self.source {
             Source::Signal(document) => Some(document.spec.time),
             Source::Measured(time) => Some(time),
-            Source::Feed(feed) => Some(feed.fetched),
+            Source::Feed(feed) => Some(feed.time.unwrap_or(feed.fetched)),
             Source::Label
             | Source::DeclaredNode
             | Source::ClusterDefaults

@@ -104,11 +104,11 @@ fn totals(report: &Report) -> String {
     let row = |name: &str, unit: &str, before: f64, after: f64| {
         format!("| {name} | {before:.3} {unit} | {after:.3} {unit} |\n")
     };
-    let unit = money::Unit::of([before.cost, after.cost], report.currency.as_deref());
+    let monthly = |cost| money::monthly(cost, report.currency.as_deref());
     ["\n| estimate | now | as planned |\n|---|---|---|\n".into()]
         .into_iter()
         .chain([
-            format!("| cost | {} | {} |\n", unit.show(before.cost), unit.show(after.cost)),
+            format!("| cost | {} | {} |\n", monthly(before.cost), monthly(after.cost)),
             row("energy", "kWh per hour", before.energy, after.energy),
             row("carbon", "gCO2e per hour", before.carbon, after.carbon),
             row("latency of all dependencies", "ms", before.latency, after.latency),

@@ -25,7 +25,11 @@ pub(crate) fn cost_on(placed: &ComponentPlacement, cluster: &str, currency: Opti
     let (here, there) = (cost(placed.score.as_ref()?)?, cost(other.score.as_ref()?)?);
     let show = |cost: f64| money::monthly(cost, currency);
     let change = output::change(here, there, &show);
-    Some(format!("estimated cost on {cluster}: {} instead of {}, a change of {change}\n", show(there), show(here)))
+    Some(format!(
+        "estimated cost on {cluster}: {} instead of {}, a change of {change}\n",
+        show(there),
+        show(here)
+    ))
 }
 
 /// Returns the lines of [`cost_on`] for the next best cluster, and for the cheapest other one.

@@ -8,7 +8,9 @@ const DAY_MINUTES: u64 = 24 * 60;
 pub(super) fn starts_within(schedule: &str, secs: u64) -> u64 {
     let fields: Vec<&str> = schedule.split_whitespace().collect();
     let (minutes, hours) = match fields[..] {
-        ["@every", interval] => return (secs / interval_secs(interval).unwrap_or(1).max(1)).saturating_add(1),
+        ["@every", interval] => {
+            return (secs / interval_secs(interval).unwrap_or(1).max(1)).saturating_add(1);
+        }
         ["@hourly"] => ("0", "*"),
         [name] if name.starts_with('@') => ("0", "0"),
         [minutes, hours, _, _, _] => (minutes, hours),
@@ -18,7 +20,8 @@ pub(super) fn starts_within(schedule: &str, secs: u64) -> u64 {
     let minutes = all(minutes, 60);
     let most = |hours: &str, window: u64| {
         let hours = all(hours, 24).into_iter();
-        let day: Vec<u64> = hours.flat_map(|hour| minutes.iter().map(move |minute| hour * 60 + minute)).collect();
+        let day: Vec<u64> =
+            hours.flat_map(|hour| minutes.iter().map(move |minute| hour * 60 + minute)).collect();
         most_within(&day, window)
     };
     // Summer time brings starts an hour closer, but never closer than if the schedule ran in each hour.

@@ -4,7 +4,8 @@ use super::*;
 
 #[test]
 fn a_price_that_cannot_be_right_in_the_currency_of_the_fleet_is_a_gap_with_a_cause() {
-    let series = json!({"rate": "electricity", "for": "FI", "start": at(START), "step": "1h", "values": [4, 110]});
+    let series =
+        json!({"rate": "electricity", "for": "FI", "start": at(START), "step": "1h", "values": [4, 110]});
     let spec = json!({
         "prices": [{"cluster": "a", "price": 5000}],
         "electricity": [{"zone": "DE-LU", "price": 110}],

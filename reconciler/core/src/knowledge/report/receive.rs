@@ -136,7 +136,9 @@ fn limit(details: &mut Details) {
     details.internal_addresses.truncate(ADDRESSES_MAX);
     if let Some(prices) = details.prices.as_mut().map(Arc::make_mut) {
         let per_dollar = per_dollar_at_most(&prices.currency);
-        prices.nodes.retain(|_, millionths| is_plausible(Varying::Price, *millionths as f64 / 1e6, per_dollar));
+        prices
+            .nodes
+            .retain(|_, millionths| is_plausible(Varying::Price, *millionths as f64 / 1e6, per_dollar));
         let nodes = std::mem::take(&mut prices.nodes).into_iter();
         prices.nodes = nodes.filter(|(name, _)| name.len() <= NODE_NAME_BYTES_MAX).take(PRICES_MAX).collect();
         // A text that is no code of a currency must not become one by being cut.
@@ -304,7 +306,8 @@ mod tests {
     fn a_price_is_neither_from_the_future_nor_beyond_belief() {
         for (currency, kept) in [("USD", 1), ("JPY", 2)] {
             let nodes = [("a".to_owned(), 100_000), ("b".into(), 5_000_000_000), ("c".into(), u64::MAX)];
-            let prices = MeasuredPrices { time: Timestamp::MAX, currency: currency.into(), nodes: nodes.into() };
+            let prices =
+                MeasuredPrices { time: Timestamp::MAX, currency: currency.into(), nodes: nodes.into() };
             let knowledge = reported(Details { prices: Some(Arc::new(prices)), ..details() });
             let prices = knowledge.details["a"].prices.as_ref().unwrap();
             assert_eq!((prices.time, prices.nodes.len()), (knowledge.now, kept), "{currency}");

@@ -15,6 +15,7 @@ fn eager() -> Revision {
     let mut revision = testing::revision();
     revision.fleet.moves.price = Some(0.0);
     revision.fleet.moves.per_hour = 1;
+    revision.fleet.defaults.price.0 = 2.0;
     let prices = qonnect_schema::SignalsSpec {
         source: "meter".into(),
         prices: other_signals().prices,

@@ -13,7 +13,7 @@ use qonnect_schema::{Cluster, SnapshotSpec};
 use crate::placement::fleet::cluster::seen_nodes;
 use crate::placement::fleet::nodes::SeenNode;
 use crate::placement::fleet::raw::{OBJECTIVES, Objective};
-use crate::placement::planner::Planner;
+use crate::placement::problem::Problem;
 use crate::rates::{ClusterRates, CurrentSignals, Power, Rate, RateKinds};
 use crate::text::name_first;
 
@@ -41,16 +41,15 @@ pub fn rates(revision: &Revision, snapshot: &SnapshotSpec) -> Vec<RateView> {
     rows(revision, snapshot, true).into_iter().map(|row| row.view).collect()
 }
 
-impl Planner {
+impl Problem {
     /// Returns the rates that users have to be told about. It reads no node, so a lead can ask after each plan.
     pub(crate) fn unknown_rates(&self) -> BTreeSet<UnknownRate> {
-        let problem = &self.problem;
-        let specs = || problem.names.values().map(|id| &problem.applications[*id].source.application.spec);
+        let specs = || self.names.values().map(|id| &self.applications[*id].source.application.spec);
         let mut unknown = BTreeSet::new();
         for objective in OBJECTIVES.into_iter().filter(|objective| specs().any(|spec| uses(spec, *objective)))
         {
             let (mut guessed, mut stale) = (RateKinds::default(), RateKinds::default());
-            for cluster in problem.clusters.iter().filter(|cluster| !cluster.node_types.is_empty()) {
+            for cluster in self.clusters.iter().filter(|cluster| !cluster.node_types.is_empty()) {
                 let told = cluster.doubts.unknown & objective.rates(cluster.electricity.is_some());
                 guessed = guessed | (told & cluster.doubts.guessed);
                 stale = stale | (told & cluster.doubts.stale);
@@ -210,7 +209,7 @@ impl<'a> Lister<'a> {
             advice: self.rates.advice(kind, &rate, seen.map(|seen| &seen.node)).unwrap_or_default(),
             forecast: Vec::new(),
         };
-        // The labels of the first node may make everything known.
+        // A cluster without nodes runs nothing, and the labels of its first node may make all rates known.
         let is_unknown = rate.is_unknown() && !self.nodes.is_empty();
         Row { view, is_unknown, pays_electricity: self.cluster.spec.electricity.is_some() }
     }

@@ -119,12 +119,14 @@ pub(crate) fn seen_nodes(cluster: &Cluster, state: Option<&ClusterState>) -> Vec
         for (mut node, pool) in growth.added(&existing, &spec.limits) {
             // A pool of another size has another machine type. Nodes keep up to a quarter of their CPU for the system.
             let is_alike = |first: &Node| first.allocatable.cpu.0.abs_diff(pool.cpu.0) <= pool.cpu.0 / 4;
-            let has_type = !spec.limits.ignore_rates && existing.first().is_some_and(is_alike);
+            let has_type = existing.first().is_some_and(is_alike);
             for (key, value) in common.iter().filter(|(key, _)| has_type || **key != INSTANCE_TYPE) {
                 node.labels.entry((*key).to_owned()).or_insert_with(|| (*value).to_owned());
             }
             node.labels.insert(scheduling::HOSTNAME.into(), node.name.clone());
-            all.push(SeenNode { is_added: true, ..seen(node, &pool.taints, true) });
+            // Under `ignoreRates`, a type that it has taken from reported nodes selects no rates.
+            let is_declared = !spec.limits.ignore_rates || pool.machine_type.is_some();
+            all.push(SeenNode { is_added: true, is_declared, ..seen(node, &pool.taints, true) });
         }
     }
     all

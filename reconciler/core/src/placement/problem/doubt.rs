@@ -17,6 +17,9 @@ use crate::rates::{Power, RateKinds};
 /// In millionths. Like the largest term of a score, it keeps sums within `i64`.
 const LAPSE_MAX: f64 = 1e12;
 
+/// Divides the cost on a cluster into an amount that decides only between equal scores.
+const TIE_BREAK: i64 = 1000;
+
 impl Problem {
     /// Returns the part of a move's gain that rests on guessed or stale rates, or that is not expected to last, in millionths.
     ///
@@ -44,7 +47,9 @@ impl Problem {
             differing((here.doubts.estimated | there.doubts.estimated) & weighted, here, there)
         });
         let is_steady = here.outlook.is_empty() && there.outlook.is_empty();
-        if (unsure | estimated | stale).is_empty() && is_steady {
+        let feasible = self.feasible.of(self.components[id].feasible);
+        let gains_nothing = || feasible.cost(to).is_some_and(|cost| cost >= home_cost);
+        if (unsure | estimated | stale).is_empty() && (is_steady || gains_nothing()) {
             return 0;
         }
         let (old, new) = (self.raw(id, home), self.raw(id, to));
@@ -71,7 +76,9 @@ impl Problem {
             true => 0,
             false => self.passing(id, gain, [(&old, here), (&new, there)], weighted),
         };
-        guessed.max(estimated) + passing
+        // Levelled clusters would tie for a component that has to leave for lack of room. The cheapest has to come first.
+        let tie_break = if guessed > 0 { cost / TIE_BREAK } else { 0 };
+        guessed.max(estimated) + passing + tie_break
     }
 
     /// Returns by how much a move is worse than its present gain suggests.

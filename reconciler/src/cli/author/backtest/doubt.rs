@@ -44,9 +44,10 @@ pub(super) fn hole(rows: &[(Timestamp, &Row)], rate: Varying) -> Option<String> 
 pub(super) fn size(trace: &Trace, factor: f64) -> Option<String> {
     let (usual, advice) = match trace.rate {
         Varying::Price => return None,
-        Varying::Electricity => {
-            (ELECTRICITY, "give `--electricity-per kwh` or `mwh`, or write the unit into the header, such as `(ct/kWh)`")
-        }
+        Varying::Electricity => (
+            ELECTRICITY,
+            "give `--electricity-per kwh` or `mwh`, or write the unit into the header, such as `(ct/kWh)`",
+        ),
         Varying::GridIntensity => (INTENSITY, "write the unit into the header, such as `(kg/kWh)`"),
     };
     let mut sizes: Vec<f64> = trace.rows.iter().filter_map(|(_, value)| value.map(f64::abs)).collect();

@@ -67,7 +67,8 @@ impl Row {
 
     fn has_time_and_value(&self) -> bool {
         let times = self.times();
-        let is_value = |column: usize| times.binary_search(&column).is_err() && number::is_number(self.cell(column));
+        let is_value =
+            |column: usize| times.binary_search(&column).is_err() && number::is_number(self.cell(column));
         !times.is_empty() && (0..self.cells.len()).any(is_value)
     }
 }
@@ -141,7 +142,8 @@ fn count_hours(table: &mut Table) -> anyhow::Result<()> {
     };
     let first = u8::from(from_one);
     for row in table.rows.iter_mut().filter(|row| time::parse(row.cell(dates)).is_some()) {
-        let Some(start) = hour(row).and_then(|hour| hour.checked_sub(first)).filter(|start| *start < 24) else {
+        let Some(start) = hour(row).and_then(|hour| hour.checked_sub(first)).filter(|start| *start < 24)
+        else {
             bail!(
                 "line {}: `{}` is not an hour from {first} to {}; for a day with 25 hours, export times in UTC",
                 row.line,

@@ -181,7 +181,10 @@ fn parse(
             },
             unit: unit.name,
             currency: currency.filter(|_| exchange.is_none()),
-            rows: cells.iter().map(|(moment, value, _)| (*moment, value.map(|value| value * factor))).collect(),
+            rows: cells
+                .iter()
+                .map(|(moment, value, _)| (*moment, value.map(|value| value * factor)))
+                .collect(),
         };
         if unit.is_assumed && main.is_none_or(|main| main == at) {
             sizes.push(doubt::size(&trace, factor));

@@ -89,12 +89,14 @@ impl Stated {
         let mut is_hundredths = words.iter().skip(1).any(|word| {
             (word.len() > 2 && HUNDREDTHS.contains(word)) || (*word == "ct" && per == Some(Per::Kwh))
         });
-        let before_unit = words.windows(2).position(|pair| matches!(pair[1], "kwh" | "mwh" | "h" | "hr" | "hour"));
+        let before_unit =
+            words.windows(2).position(|pair| matches!(pair[1], "kwh" | "mwh" | "h" | "hr" | "hour"));
         if let Some(at) = before_unit {
             let word = words[at];
             let forms = [format!("{word}/"), format!("({word} "), format!("[{word} ")];
             let is_money = forms.iter().any(|form| text.contains(form.as_str()));
-            let plain = ["euro", "eur", "€", "-"].iter().fold(word.to_owned(), |rest, part| rest.replace(*part, ""));
+            let plain =
+                ["euro", "eur", "€", "-"].iter().fold(word.to_owned(), |rest, part| rest.replace(*part, ""));
             // As in `price_p_kwh`. There `gr` is Greece.
             let may_be_money = is_money || (at > 0 && per == Some(Per::Kwh) && word != "gr");
             is_hundredths |= may_be_money && HUNDREDTHS.contains(&plain.as_str());
@@ -108,7 +110,8 @@ impl Stated {
         if currencies.iter().any(|name| is_code(name)) {
             currencies.retain(|name| is_code(name));
         }
-        let has = |start: &str| text.split(|c: char| !c.is_alphanumeric()).any(|word| word.starts_with(start));
+        let has =
+            |start: &str| text.split(|c: char| !c.is_alphanumeric()).any(|word| word.starts_with(start));
         let is_tonne = has("tco2") || has("ton") || text.contains("t/mwh") || text.contains("t co2");
         let intensity = per.map(|per| match per {
             Per::Mwh if has("lb") => ("lb/MWh", GRAMS_PER_POUND / 1000.0),
@@ -171,10 +174,13 @@ fn is_code(name: &str) -> bool {
 /// Returns the code of the currency that a word names, or the word if it names one but does not say which.
 fn currency(word: &str) -> Option<String> {
     let is_named = |other: &&str| word == *other || (matches!(*other, "€" | "£") && word.contains(*other));
-    let known = CURRENCIES.iter().find(|(code, others)| word.eq_ignore_ascii_case(code) || others.iter().any(is_named));
+    let known = CURRENCIES
+        .iter()
+        .find(|(code, others)| word.eq_ignore_ascii_case(code) || others.iter().any(is_named));
     match known {
         Some((code, _)) => Some((*code).to_owned()),
         None if matches!(word, "dollar" | "dollars") => Some("$".to_owned()),
-        None => (SHARED.contains(&word) || word.contains(|c: char| is_sign(c) && c != '¢')).then(|| word.to_owned()),
+        None => (SHARED.contains(&word) || word.contains(|c: char| is_sign(c) && c != '¢'))
+            .then(|| word.to_owned()),
     }
 }

@@ -212,8 +212,8 @@ fn a_kept_plan_follows_every_signal() {
         let differs = replans((&before, &snapshot), (&after, &snapshot), &field);
         ignored.extend((!differs).then_some(field));
     }
-    // Both components are on one cluster, so that nothing between clusters counts.
-    assert_eq!(ignored, ["basis", "egress", "roundTrips", "source", "time", "validUntil"]);
+    // Both components are on one cluster, so that nothing between clusters counts. No cluster buys electricity.
+    assert_eq!(ignored, ["basis", "egress", "electricity", "roundTrips", "source", "time", "validUntil"]);
 }
 
 #[test]
