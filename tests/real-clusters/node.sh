@@ -24,9 +24,6 @@ main() {
     ip link set eth0 up
     # The node reaches the other nodes and the test, nothing else. Services need a route before they are translated.
     ip route add 10.96.0.0/16 dev eth0
-    # When a Service gets its first endpoint, kube-proxy stops refusing calls before it translates them. The kernel would remember a
-    # call in that gap as untranslated for two minutes, and fail later calls from the same port. A dropped one is sent again.
-    iptables --table mangle --append POSTROUTING --destination 10.96.0.0/16 --jump DROP
     sysctl --quiet net.ipv4.ip_forward=1
     # Without the module for bridges the kernel has no such setting, and no need of it.
     sysctl --quiet --ignore net.bridge.bridge-nf-call-iptables=1

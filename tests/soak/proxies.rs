@@ -92,7 +92,18 @@ async fn put_edge_behind_nat(bookinfo: &Bookinfo) -> Visitors {
             "--timeout=180s",
         ]);
     }
+    // The proxies of the callers restart too. One with the old configuration would still call the node port of `edge`.
+    for cluster in &bookinfo.clusters {
+        cluster.kubectl(&["-n", "bookinfo", "rollout", "status", "deployment", "--timeout=180s"]);
+    }
     bookinfo.cluster("edge").refuse_calls();
+    wait_for("200 pages in a row through the relay", PATIENCE, async || {
+        let visitors = bookinfo.visit(&bookinfo.page(), PAGES_PER_SECOND).await;
+        visitors.load(200).await;
+        let failures = visitors.seen().failures;
+        if failures.is_empty() { Ok(()) } else { Err(format!("{failures:#?}")) }
+    })
+    .await;
     bookinfo.visit(&bookinfo.page(), PAGES_PER_SECOND).await
 }
 
@@ -116,7 +127,6 @@ async fn no_encrypted_page_fails_while_components_move() {
     println!("relayed_move_failed_requests 0 of {}", visitors.seen().pages);
 
     // Nodes go on trying the address of a lost cluster for two minutes. The proxies try again at once, so pages fail for some seconds only.
-    // The Service `reviews` has no endpoints meanwhile. `real-clusters/node.sh` keeps kube-proxy from remembering calls in that gap.
     bookinfo.world.checkout.edit(APPLICATION, "reviews: fog, ", "");
     bookinfo.world.push("reviews may run anywhere").await;
     let known = visitors.seen().copies.len();
