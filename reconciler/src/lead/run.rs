@@ -130,12 +130,13 @@ async fn start_with(config: &Config, consensus: Consensus) -> anyhow::Result<Lea
         alarm: None,
         trace: Trace::default(),
     };
+    let feeds = config.feeds.clone();
     let (ended, core_ended) = oneshot::channel();
     let body = move || {
         // Dropped however the core ends, also by a panic.
         let _ended: oneshot::Sender<()> = ended;
         let core = if has_forge { Core::with_forge() } else { Core::default() };
-        decide(core, &inputs, effects, &publish_failures);
+        decide(core.with_feeds(&feeds), &inputs, effects, &publish_failures);
     };
     let core = thread::Builder::new().name("lead".into()).spawn(body).context("cannot start a thread")?;
     let api_url = server.url();

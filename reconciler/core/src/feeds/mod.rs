@@ -24,6 +24,7 @@ pub use config::{Feed, Provider};
 pub(crate) use plausible::{is_plausible, per_dollar_at_most};
 pub use providers::Request;
 pub use round::{Answer, Round};
+pub(crate) use schedule::await_first_values;
 pub use schedule::{Zones, begin};
 pub use state::{Fetched, Notice, Update};
 

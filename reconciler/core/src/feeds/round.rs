@@ -185,6 +185,7 @@ impl Round {
         let dropped: Vec<Zone> = dropped.cloned().collect();
 
         let mut status = state.status.clone();
+        status.answered.clone_from(&state.status.asked);
         // The cause of the latest outage is the news.
         let worst = lacking.iter().copied().max_by_key(|zone| state.get(zone).map(|old| old.fetched));
         let (had, never): (Vec<&Zone>, Vec<&Zone>) =

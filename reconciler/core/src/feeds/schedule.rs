@@ -1,10 +1,11 @@
 //! Decides which feed is asked for which zones, and when.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use jiff::{SignedDuration, Timestamp};
 use qonnect_schema::SnapshotSpec;
-use qonnect_schema::documents::series::{FeedSeries, Varying};
+use qonnect_schema::documents::series::{FeedSeries, Feeds, Varying};
 use qonnect_schema::revision::Revision;
 use sha2::{Digest, Sha256};
 
@@ -61,16 +62,11 @@ pub fn begin(
     update
         .feeds
         .extend(fetched.0.keys().filter(|name| !names.contains(name)).map(|name| (name.clone(), None)));
-    let (unknown, mut taken) = (FeedState::default(), BTreeSet::<Zone>::new());
-    for (rank, (name, feed)) in names.iter().zip(feeds).enumerate() {
+    let unknown = FeedState::default();
+    for (rank, ((name, feed), own)) in names.iter().zip(feeds).zip(shares(feeds, zones, fetched)).enumerate()
+    {
         let known = fetched.0.get(name);
         let state = known.unwrap_or(&unknown);
-        let is_document = feed.provider == Provider::Signals;
-        let all = if is_document { &zones.named } else { &zones.asked };
-        let own: BTreeSet<Zone> =
-            all.iter().filter(|zone| feed.covers(zone) && !taken.contains(*zone)).cloned().collect();
-        // Only its answer shows which zones a document has.
-        taken.extend(own.iter().filter(|zone| !is_document || state.get(zone).is_some()).cloned());
         if known.is_none() && own.is_empty() {
             continue;
         }
@@ -90,6 +86,37 @@ pub fn begin(
         }
     }
     (update, rounds)
+}
+
+/// Adds a series without values for each zone whose feed has not been asked for it yet, as after a restore or for a new cluster.
+///
+/// Otherwise the catalog would move components, and the feed would move them again seconds later.
+pub(crate) fn await_first_values(feeds: &[Feed], zones: &Zones, fetched: &Fetched, series: &mut Feeds) {
+    for ((name, feed), own) in config::names(feeds).iter().zip(feeds).zip(shares(feeds, zones, fetched)) {
+        if fetched.0.get(name).is_some_and(|state| state.status.answered == digest(feed, &own)) {
+            continue;
+        }
+        let awaited = Arc::new(FeedSeries { source: name.clone(), is_open: true, ..FeedSeries::default() });
+        for (rate, zone) in own {
+            series.entry(rate).or_default().entry(zone).or_insert_with(|| awaited.clone());
+        }
+    }
+}
+
+/// Returns the zones that each feed is asked for. The first feed that covers a zone gets it.
+fn shares(feeds: &[Feed], zones: &Zones, fetched: &Fetched) -> Vec<BTreeSet<Zone>> {
+    let mut taken = BTreeSet::<Zone>::new();
+    let share = |(name, feed): (String, &Feed)| {
+        let is_document = feed.provider == Provider::Signals;
+        let all = if is_document { &zones.named } else { &zones.asked };
+        let own: BTreeSet<Zone> =
+            all.iter().filter(|zone| feed.covers(zone) && !taken.contains(*zone)).cloned().collect();
+        // Only its answer shows which zones a document has.
+        let has = |zone: &Zone| fetched.0.get(&name).is_some_and(|state| state.get(zone).is_some());
+        taken.extend(own.iter().filter(|zone| !is_document || has(zone)).cloned());
+        own
+    };
+    config::names(feeds).into_iter().zip(feeds).map(share).collect()
 }
 
 /// Returns the series for which `publish` has changed, without new values. That must not wait for the provider.

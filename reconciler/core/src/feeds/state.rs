@@ -30,6 +30,8 @@ pub(super) struct Status {
     pub(super) rank: usize,
     /// A digest of the settings and zones of the last round.
     pub(super) asked: String,
+    /// The same of the last round that has ended.
+    pub(super) answered: String,
     /// When the last round began.
     pub(super) begun: Timestamp,
     /// When the next round is due.
@@ -110,6 +112,12 @@ impl Fetched {
             all.entry(rate).or_default().entry(name).or_insert_with(|| series.clone());
         }
         all
+    }
+
+    /// Returns whether a plan on these feeds can differ from one on the others.
+    pub(crate) fn plans_differ(&self, other: &Self) -> bool {
+        let [ours, theirs] = [self, other].map(|all| all.0.values().map(|state| &state.status.answered));
+        !ours.eq(theirs) || self.series() != other.series()
     }
 
     /// Returns the name of each feed, and whether it lacks current values for a zone.

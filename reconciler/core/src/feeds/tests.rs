@@ -15,6 +15,7 @@ use crate::rates::stale_since;
 use crate::testing::{at, revision};
 
 mod documents;
+mod first_values;
 mod outages;
 
 /// 2027-01-15T08:00:00Z.

@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use qonnect_schema::api::EventSeverity;
 use qonnect_schema::documents::approval::{Class, Request};
 use qonnect_schema::documents::fleet::Branches;
-use qonnect_schema::revision::short_commit;
+use qonnect_schema::revision::{Revision, short_commit};
 use qonnect_schema::{Epoch, FleetSpec, SnapshotSpec};
 
 use super::approved::Approved;
@@ -19,6 +19,7 @@ use super::proposal_review::{NewProposal, ProposalReview};
 use super::unknown_rates::UnknownRates;
 use super::waiting::{self, WaitingMoves};
 use crate::decision::{self, Draft, Input, Rendered};
+use crate::feeds::{Feed, Zones, await_first_values};
 use crate::hold::Effective;
 use crate::knowledge::{Change, Knowledge, Proposal, ProposalState, Reviewed};
 use crate::moves;
@@ -42,6 +43,7 @@ pub(super) struct Leadership {
     /// The Knowledge Base at the last decision.
     decided_on: Arc<Knowledge>,
     planning: Planning,
+    feeds: Arc<[Feed]>,
     rendered: Rendered,
     /// The applications that are not published, with the reasons. Each was reported by an event.
     held: BTreeMap<String, String>,
@@ -86,7 +88,7 @@ impl<'a> Sources<'a> {
 
 impl Leadership {
     /// Begins a leadership. `forge` is true if a forge is configured that shows proposals.
-    pub(super) fn new(epoch: Epoch, forge: bool) -> Self {
+    pub(super) fn new(epoch: Epoch, forge: bool, feeds: Arc<[Feed]>) -> Self {
         Self {
             fence: Fence::new(epoch),
             proposal_review: ProposalReview::new(epoch),
@@ -94,6 +96,7 @@ impl Leadership {
             due: true,
             decided_on: Arc::default(),
             planning: Planning::default(),
+            feeds,
             rendered: Rendered::default(),
             held: BTreeMap::new(),
             waiting: WaitingMoves::default(),
@@ -121,7 +124,8 @@ impl Leadership {
         }
         self.decided_on = knowledge.clone();
         let newest = sources.newest;
-        let (plan, snapshot) = self.planning.plan(&newest.revision, knowledge.snapshot_at(now));
+        let snapshot = self.snapshot(&newest.revision, knowledge, now);
+        let (plan, snapshot) = self.planning.plan(&newest.revision, snapshot);
         let nothing = BTreeSet::new();
         let draft =
             make_draft(&self.fence, newest, (plan, snapshot), knowledge, &nothing, &mut self.rendered);
@@ -161,6 +165,15 @@ impl Leadership {
         }
     }
 
+    fn snapshot(&self, revision: &Revision, knowledge: &Knowledge, now: Timestamp) -> SnapshotSpec {
+        let mut snapshot = knowledge.snapshot_at(now);
+        if !self.feeds.is_empty() {
+            let zones = Zones::of(revision, &snapshot);
+            await_first_values(&self.feeds, &zones, &knowledge.feeds, &mut snapshot.feeds);
+        }
+        snapshot
+    }
+
     /// Records an event for each application that keeps its deployed state because an agent would refuse the new one.
     fn report_held(
         &mut self,
@@ -193,7 +206,7 @@ impl Leadership {
         effects: &mut Vec<Effect>,
     ) {
         let without_approval = sources.approved().and_then(|approved| {
-            let snapshot = knowledge.snapshot_at(now);
+            let snapshot = self.snapshot(&approved.revision, knowledge, now);
             let plan = placement::plan(&approved.revision, &snapshot);
             let (withheld, rendered) = (policy.withheld(), &mut self.rendered);
             make_draft(&self.fence, approved, (&plan, &snapshot), knowledge, withheld, rendered)

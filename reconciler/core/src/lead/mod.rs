@@ -23,6 +23,7 @@ use jiff::Timestamp;
 use qonnect_schema::Epoch;
 use qonnect_schema::api::EventSeverity;
 
+use crate::feeds::Feed;
 use crate::hold::{Candidate, Effective};
 use crate::knowledge::{Good, Knowledge};
 
@@ -75,6 +76,7 @@ pub struct Lead {
     leadership: Option<Leadership>,
     /// True if a forge is configured.
     forge: bool,
+    feeds: Arc<[Feed]>,
     effects: Vec<Effect>,
 }
 
@@ -99,6 +101,11 @@ impl Lead {
     /// Returns a lead that also says what a forge should show.
     pub fn with_forge() -> Self {
         Self { forge: true, ..Self::default() }
+    }
+
+    /// Returns a lead that waits for the first values of these feeds before it moves anything because of their zones.
+    pub fn with_feeds(self, feeds: &[Feed]) -> Self {
+        Self { feeds: feeds.into(), ..self }
     }
 
     /// Takes in one event. It makes no decisions: call [`Self::decide`] after all pending events, so that they cost only
@@ -213,7 +220,7 @@ impl Lead {
     /// Begins a leadership.
     fn begin(&mut self, epoch: Epoch) {
         (self.epoch, self.first_epoch) = (Some(epoch), Some(epoch));
-        self.leadership = Some(Leadership::new(epoch, self.forge));
+        self.leadership = Some(Leadership::new(epoch, self.forge, self.feeds.clone()));
         // The verdict of an earlier leadership may never have reached the Knowledge Base.
         (self.judged, self.spec_read, self.missing) = (false, false, None);
         self.effects.push(Effect::ReadSpec(epoch));
@@ -250,7 +257,7 @@ impl Lead {
         let same = self.epoch.filter(|epoch| (epoch.term, epoch.node) == (now.term, now.node));
         if same.is_some_and(|epoch| epoch < now || self.leadership.is_none()) {
             self.epoch = Some(now);
-            self.leadership = Some(Leadership::new(now, self.forge));
+            self.leadership = Some(Leadership::new(now, self.forge, self.feeds.clone()));
             self.judged = false;
         }
     }

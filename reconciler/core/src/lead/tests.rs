@@ -20,6 +20,7 @@ mod approval;
 mod foreign;
 mod forge;
 mod new_leader;
+mod rates;
 mod recovery;
 
 const ONE: Epoch = Epoch { era: 0, term: 1, node: 1 };

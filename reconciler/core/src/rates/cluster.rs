@@ -105,7 +105,7 @@ impl<'a> ClusterRates<'a> {
         let default =
             || Rate::of_fleet(self.fleet.defaults.grid_intensity, FleetDefaults::default().grid_intensity);
         let rate = self.intensity.at(self.now, time, None).or_else(yearly).unwrap_or_else(default);
-        rate.map(|value| value.max(0.0)).in_place_of(track::ended(&self.intensity.said, time))
+        rate.map(|value| value.max(0.0)).in_place_of(self.intensity.ended(time))
     }
 
     /// Returns the price of a kWh that is expected at a time; `None` if the price of the nodes covers their electricity.
@@ -117,7 +117,7 @@ impl<'a> ClusterRates<'a> {
         let typed = || Some(Rate::known(electricity.price?.0, Source::Cluster));
         let guess = || Rate::new(paid(ELECTRICITY_GUESS), Source::Fleet, Trust::Guess);
         let rate = of_market.or_else(typed).unwrap_or_else(guess);
-        Some(rate.in_place_of(track::ended(&self.electricity.said, time)))
+        Some(rate.in_place_of(self.electricity.ended(time)))
     }
 
     /// Returns the price and the kWh of one GB that leaves the cluster.
@@ -160,7 +160,7 @@ impl<'a> ClusterRates<'a> {
     /// Returns by how much the last known value of a rate was above the stale one that stands in for it.
     pub(crate) fn lapse(&self, read: impl Fn(&Self) -> Option<Rate<'a>>) -> f64 {
         let last = |rate: Rate<'a>| {
-            let (Ended::Series(end) | Ended::Signal(_, end)) = rate.ended?;
+            let (Ended::Series(end) | Ended::Signal(_, end)) = rate.ended? else { return None };
             let now = end.checked_sub(SignedDuration::from_millis(1)).ok()?;
             Some(read(&Self { now, ..self.clone() })?.value - rate.value)
         };
@@ -171,10 +171,10 @@ impl<'a> ClusterRates<'a> {
     pub(crate) fn version(&self) -> impl PartialEq + use<'a> {
         let plain = |rate: Rate<'_>| (rate.value, rate.trust);
         let (now, looks_ahead) = (self.now, self.looks_ahead());
-        let price = (self.price.at(now, now, None).map(plain), track::ended(&self.price.said, now).is_some());
+        let price = (self.price.at(now, now, None).map(plain), self.price.ended(now).is_some());
         let of_any_node = |rates: &Self| {
             let rate = rates.price.at(rates.now, rates.now, None).unwrap_or(Rate::known(0.0, Source::Fleet));
-            Some(rate.in_place_of(track::ended(&rates.price.said, rates.now)))
+            Some(rate.in_place_of(rates.price.ended(rates.now)))
         };
         (
             (price, self.measured_trust(), self.power_version()),

@@ -52,7 +52,7 @@ impl<'a> ClusterRates<'a> {
         };
         let rate = self.price.at(self.now, time, typed.or_else(|| self.measured(node)));
         let rate = rate.or_else(own_machine).unwrap_or_else(rest);
-        rate.map(|price| price.max(0.0)).in_place_of(track::ended(&self.price.said, time))
+        rate.map(|price| price.max(0.0)).in_place_of(self.price.ended(time))
     }
 
     pub(crate) fn power(&self, node: &Node, is_declared: bool) -> Rate<'a, Power> {

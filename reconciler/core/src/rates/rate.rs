@@ -47,6 +47,8 @@ pub(crate) enum Ended<'a> {
     Series(Timestamp),
     /// This signal has ended at this time, and the value is from the next source.
     Signal(Document<'a>, Timestamp),
+    /// This feed has not been asked yet, and the value is from the next source.
+    Awaited(&'a FeedSeries),
 }
 
 impl<'a, T> Rate<'a, T> {
@@ -96,7 +98,9 @@ impl<'a, T> Rate<'a, T> {
 
     /// Returns true if users have to be told how to make the value known. Feeds have events of their own.
     pub(crate) fn is_unknown(&self) -> bool {
-        self.trust >= Trust::Guess && !matches!(self.source, Source::Feed(_))
+        self.trust >= Trust::Guess
+            && !matches!(self.source, Source::Feed(_))
+            && !matches!(self.ended, Some(Ended::Awaited(_)))
     }
 
     /// Returns the source, for people.
@@ -115,6 +119,7 @@ impl<'a, T> Rate<'a, T> {
         };
         match self.ended {
             None => source,
+            Some(Ended::Awaited(feed)) => format!("{source}, until the feed {} answers", feed.source),
             Some(Ended::Series(at)) => format!("{source}, mean of the week before it ended at {at:.0}"),
             Some(Ended::Signal(Document { path, .. }, at)) => format!("{source}, as {path} ended at {at:.0}"),
         }

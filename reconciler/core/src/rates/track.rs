@@ -73,6 +73,12 @@ impl<'a> Track<'a> {
         }
     }
 
+    /// Returns why a value from the catalog or a default would only stand in for another one.
+    pub(super) fn ended(&self, time: Timestamp) -> Option<Ended<'a>> {
+        let awaited = self.feed.filter(|(feed, _)| feed.series.values.is_empty());
+        ended(&self.said, time).or(awaited.map(|(feed, _)| Ended::Awaited(feed)))
+    }
+
     fn fed(&self, now: Timestamp, time: Timestamp) -> Option<Rate<'a>> {
         let (feed, factor) = self.feed?;
         let rate = match stale_since(feed, now) {

@@ -58,7 +58,7 @@ impl Knowledge {
             || *proposal != planned_on.proposal
             || *finished != planned_on.finished
             || *revoked != planned_on.revoked
-            || (!Arc::ptr_eq(feeds, &planned_on.feeds) && feeds.series() != planned_on.feeds.series())
+            || (!Arc::ptr_eq(feeds, &planned_on.feeds) && feeds.plans_differ(&planned_on.feeds))
         {
             return true;
         }
