@@ -44,6 +44,7 @@ test-all: test ## Run all tests, and install what they need; needs root on Debia
 	$(MAKE) --no-print-directory test-installed
 
 test-installed: setup ## Run only the tests that `make test` leaves out
+	tests/catalog/lint.sh
 	$(LINTING) build --workspace --locked --bins $(addprefix --test ,$(INSTALLED) soak)
 	$(call test_classes,$(INSTALLED),3)
 

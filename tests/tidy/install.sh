@@ -10,7 +10,7 @@ wanted=$(dirname "$0")/requirements.txt
 if cmp --silent "$wanted" "$python/requirements.txt"; then
     exit 0
 fi
-printf '%s  installing check-jsonschema and pre-commit\n' "$(date +%H:%M:%S)"
+printf '%s  installing check-jsonschema, pre-commit, Ruff and mypy\n' "$(date +%H:%M:%S)"
 rm -rf "$python"
 python3 -m venv "$python"
 "$python/bin/pip" install --quiet --disable-pip-version-check --requirement "$wanted"
